@@ -1,5 +1,6 @@
 package dev.skep.net.host;
 
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.net.netlink.HostAddress;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Link;
@@ -26,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** An immutable snapshot of the host's interfaces, addresses and routes. */
 public final class HostNetwork {
-  /** Limits the size of a node's report. */
-  private static final int MAX_HARDWARE_ADDRESSES = 8;
-
   /** The devices that do not lead to other machines. */
   private static final Pattern INTERNAL =
       Pattern.compile("lo|docker0|docker_gwbridge|br-[0-9a-f]{12}|veth[0-9a-f]{7}|skep.*");
@@ -140,7 +138,7 @@ public final class HostNetwork {
         .flatMap(link -> Stream.ofNullable(link.macAddress()))
         .map(MacAddress::toString)
         .distinct()
-        .limit(MAX_HARDWARE_ADDRESSES)
+        .limit(FloatingAddressStatus.MAX_HARDWARE_ADDRESSES)
         .sorted()
         .toList();
   }

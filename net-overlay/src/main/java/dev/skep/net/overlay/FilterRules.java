@@ -27,9 +27,14 @@ import java.util.stream.Stream;
  * rules were missing is cut when they are restored.
  *
  * @param links the host's devices
+ * @param floatingAddresses the addresses that the node can hold
  */
 record FilterRules(
-    NodeNetworks networks, List<Segment> segments, List<LocalPort> localPorts, List<Link> links) {
+    NodeNetworks networks,
+    List<Segment> segments,
+    List<LocalPort> localPorts,
+    List<Link> links,
+    List<InetAddress> floatingAddresses) {
   static final String TABLE = "inet skep";
   private static final int PRIORITY = -10;
   private static final Pattern ENGINE_BRIDGE =
@@ -80,6 +85,14 @@ record FilterRules(
             .add(
                 "iifname %s tcp dport %s drop",
                 containerBridges(), raftPorts(networks.self().stream()));
+    // Nodes never connect to these addresses, and other nodes let their containers reach them.
+    for (InetAddress address : floatingAddresses) {
+      String match =
+          (address instanceof Inet4Address ? "ip daddr " : "ip6 daddr ") + address.getHostAddress();
+      chain
+          .add("%s udp dport %s drop", match, networks.encryptionPort())
+          .add("%s tcp dport %s drop", match, raftPorts(networks.self().stream()));
+    }
     for (LocalPort local : localPorts) {
       // An external load balancer's health check must fail on a node that has no task.
       chain.add(

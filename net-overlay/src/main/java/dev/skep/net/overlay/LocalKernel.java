@@ -5,6 +5,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.Conntrack;
 import dev.skep.net.netlink.Errno;
+import dev.skep.net.netlink.HostAddress;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Ipvs;
@@ -127,6 +128,10 @@ final class LocalKernel implements AutoCloseable {
 
   List<Routes.Route> readRoutes() {
     return routeSocket.query(Routes.list());
+  }
+
+  List<HostAddress> readHostAddresses() {
+    return routeSocket.query(HostAddress.list());
   }
 
   /** Returns the indexes of the devices through which the given nodes are reached. */

@@ -31,9 +31,14 @@ import java.util.stream.Stream;
  * @param nameServers the host's DNS servers, to which the engine sends the queries of standalone
  *     containers
  * @param links the host's devices
+ * @param floatingAddresses the floating IPv4 addresses that the host holds
  */
 record NatRules(
-    List<Segment> segments, List<LocalPort> localPorts, List<Ipv4> nameServers, List<Link> links) {
+    List<Segment> segments,
+    List<LocalPort> localPorts,
+    List<Ipv4> nameServers,
+    List<Link> links,
+    Set<String> floatingAddresses) {
   static final String TABLE = LoadBalancerRules.TABLE;
   private static final String PUBLISHED = "published";
 
@@ -70,23 +75,29 @@ record NatRules(
             .filter(segment -> !segment.overlay().internal())
             .map(segment -> segment.subnet().range())
             .toList();
-    return Table.empty(TABLE)
-        .with(PUBLISHED, NamedSet.set("type inet_proto . inet_service", published()))
-        // No rule uses this set. It changes when the connections to a port must be deleted.
-        .with(LOOPBACK_PORTS, NamedSet.set("type inet_proto . inet_service", loopbackPorts()))
-        .with(
-            LOOPBACK_ADDRESSES,
-            NamedSet.set("type ipv4_addr . inet_proto . inet_service", loopbackAddresses()))
-        // No rule uses this set. It changes when connections to a local task must be deleted.
-        .with("local-backends", NamedSet.set("type ipv4_addr", localBackends))
-        .with("prerouting", prerouting())
-        .with("output", output())
-        .with("postrouting", postrouting())
-        .with(
-            "egress",
-            new ChainBuilder()
-                .add("ip saddr %s oifname != %s masquerade", external, ChainBuilder.SKEP_DEVICES)
-                .toChain("nat", "postrouting", EGRESS_PRIORITY));
+    Table table =
+        Table.empty(TABLE)
+            .with(PUBLISHED, NamedSet.set("type inet_proto . inet_service", published()))
+            // No rule uses this set. It changes when the connections to a port must be deleted.
+            .with(LOOPBACK_PORTS, NamedSet.set("type inet_proto . inet_service", loopbackPorts()))
+            .with(
+                LOOPBACK_ADDRESSES,
+                NamedSet.set("type ipv4_addr . inet_proto . inet_service", loopbackAddresses()))
+            // No rule uses this set. It changes when connections to a local task must be deleted.
+            .with("local-backends", NamedSet.set("type ipv4_addr", localBackends))
+            .with("prerouting", prerouting())
+            .with("output", output())
+            .with("postrouting", postrouting())
+            .with(
+                "egress",
+                new ChainBuilder()
+                    .add(
+                        "ip saddr %s oifname != %s masquerade", external, ChainBuilder.SKEP_DEVICES)
+                    .toChain("nat", "postrouting", EGRESS_PRIORITY));
+    // No rule uses this set. It changes when the flows to the previous holder must be deleted.
+    return floatingAddresses.isEmpty()
+        ? table
+        : table.with("floating-addresses", NamedSet.set("type ipv4_addr", floatingAddresses));
   }
 
   /** Returns the ports that are open on all addresses. */
@@ -232,7 +243,7 @@ record NatRules(
                         Stream.of(PUBLISHED, LOOPBACK_PORTS)
                             .flatMap(set -> table.elements(set).stream())))
             .anyMatch(key -> key.startsWith(UDP + " "));
-    if (!hasUdp && local.isEmpty() && loopbackPorts.isEmpty()) {
+    if (!hasUdp && local.isEmpty() && loopbackPorts.isEmpty() && floatingAddresses.isEmpty()) {
       return Optional.empty();
     }
     Set<Ipv4> tasks =
@@ -245,6 +256,12 @@ record NatRules(
         new KernelOperation.FlushConntrack(flow -> {
           String key = flow.protocol() + " . " + flow.port();
           boolean translated = !flow.backend().equals(flow.destination());
+          if (flow.protocol() == UDP
+              && !translated
+              && floatingAddresses.contains(flow.destination().toString())) {
+            // This includes the host-mode ports, which the engine translates.
+            return true;
+          }
           if (loopbackPorts.contains(key)) {
             if (loopbackAddresses.contains(flow.destination() + " . " + key)) {
               return flow.protocol() == UDP && !translated;

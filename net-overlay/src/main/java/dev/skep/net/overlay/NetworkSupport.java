@@ -33,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -155,7 +156,8 @@ public final class NetworkSupport {
               .run(
                   TableEdit.replaceCommands(segments.getFirst().rules())
                       + TableEdit.replaceCommands(
-                          new NatRules(segments, List.of(), List.of(), List.of()).toTable()));
+                          new NatRules(segments, List.of(), List.of(), List.of(), Set.of())
+                              .toTable()));
       return Optional.empty();
     } catch (NftablesException | KernelException e) {
       return Optional.of(

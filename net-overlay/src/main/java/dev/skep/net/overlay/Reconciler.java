@@ -9,6 +9,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.TunnelPath;
+import dev.skep.net.netlink.HostAddress;
 import dev.skep.net.netlink.KernelEvent;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetlinkSocket;
@@ -224,7 +225,10 @@ final class Reconciler {
       NodePlan plan,
       HostStatus host,
       RepairReport report) {
-    FirewallPlan rules = new FirewallPlan(desired, segments, plan.node(), kernel::readTable);
+    List<HostAddress> addresses =
+        desired.floatingAddresses().isEmpty() ? List.of() : kernel.readHostAddresses();
+    FirewallPlan rules =
+        new FirewallPlan(desired, segments, plan.node(), addresses, kernel::readTable);
     report.attempt(RepairReport.FIREWALL, kernel, rules::filter);
     report.attempt(RepairReport.FIREWALL, kernel, () -> rules.bridge(plan.containers()));
     report.attempt(

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.Id;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.AssignedAddress;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests UDP flows that outlive their backends, and ports that preserve the client's address. */
 class PublishedFlowsIT {
+  private static final String FLOATING = "10.99.0.100";
+
   @TempDir Path directory;
   private TwoNodes nodes;
 
@@ -62,15 +67,112 @@ class PublishedFlowsIT {
 
   /** Sends a datagram to the first node's port 8081, and returns whether a task responds. */
   private boolean isAnswered(DatagramSocket client) throws IOException {
+    return isAnswered(client, nodes.one.address.toString());
+  }
+
+  private static boolean isAnswered(DatagramSocket client, String address) throws IOException {
     client.setSoTimeout(200);
-    client.send(
-        new DatagramPacket(
-            new byte[1], 1, InetAddress.ofLiteral(nodes.one.address.toString()), 8081));
+    client.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral(address), 8081));
     try {
       client.receive(new DatagramPacket(new byte[64], 64));
       return true;
     } catch (SocketTimeoutException e) {
       return false;
+    }
+  }
+
+  private void assign(Lan.Host host, String... addresses) {
+    List<AssignedAddress> assigned =
+        Stream.of(addresses)
+            .map(address ->
+                new AssignedAddress(
+                    new Id(0, 9),
+                    "public",
+                    1,
+                    1,
+                    address,
+                    "",
+                    false,
+                    false,
+                    false,
+                    0,
+                    List.of(),
+                    List.of()))
+            .toList();
+    host.dataPlane
+        .reconcile(nodes.networks(host).withFloatingAddresses(assigned))
+        .toCompletableFuture()
+        .join();
+  }
+
+  private static void hold(Lan.Host host) throws Exception {
+    Lan.shell(host.namespace, "ip address add " + FLOATING + "/32 dev eth0 scope host");
+  }
+
+  /** Returns a socket that accepts responses only from the floating address. */
+  private static DatagramSocket floatingClient(NetworkNamespace from) throws IOException {
+    DatagramSocket client = from.call(() -> new DatagramSocket());
+    client.connect(InetAddress.ofLiteral(FLOATING), 8081);
+    return client;
+  }
+
+  private static void awaitResponse(DatagramSocket client) {
+    await()
+        .atMost(TwoNodes.TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> isAnswered(client, FLOATING));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void portsRespondOnAFloatingAddress(boolean local) throws Exception {
+    nodes.apply(
+        ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), local)));
+    hold(nodes.one);
+    assign(nodes.one, FLOATING);
+
+    for (NetworkNamespace from :
+        List.of(
+            nodes.outsider.namespace,
+            nodes.one.namespace,
+            nodes.two.namespace,
+            in("ingress1"),
+            in("ingress2"))) {
+      assertThat(Lan.request(from, FLOATING, 8081)).isEqualTo("ingress1");
+      try (DatagramSocket client = floatingClient(from)) {
+        awaitResponse(client);
+      }
+    }
+    assertThat(nodes.one.dataPlane.status().toString()).doesNotContain(FLOATING);
+  }
+
+  @Test
+  void udpFlowOfAContainerContinuesWhenItsNodeBecomesTheHolder() throws Exception {
+    assign(nodes.two, FLOATING);
+    hold(nodes.one);
+    try (DatagramSocket client = floatingClient(in("ingress2"))) {
+      awaitResponse(client);
+
+      hold(nodes.two);
+
+      awaitResponse(client);
+    }
+    Lan.shell(nodes.two.namespace, "ip address del " + FLOATING + "/32 dev eth0");
+    assign(nodes.two);
+    assertThat(Lan.shell(nodes.two.namespace, "nft list ruleset")).doesNotContain(FLOATING);
+  }
+
+  @Test
+  void raftPortIsClosedOnAFloatingAddressUnlessItIsTheHostsOwn() throws Exception {
+    hold(nodes.one);
+    try (ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(TwoNodes.RAFT_PORT))) {
+      TwoNodes.awaitReachable(in("ingress2"), FLOATING, TwoNodes.RAFT_PORT);
+
+      assign(nodes.one, FLOATING, "fd99::100", "", nodes.one.address.toString());
+
+      assertThat(TwoNodes.reaches(in("ingress2"), FLOATING, TwoNodes.RAFT_PORT)).isFalse();
+      TwoNodes.awaitReachable(nodes.two.namespace, nodes.one.address, TwoNodes.RAFT_PORT);
     }
   }
 
