@@ -24,6 +24,7 @@ public final class ManagerAddressRules {
 
   /** Rejects the request if the node's advertised addresses are not usable for a manager. */
   public static void check(ClusterState state, Node node, Node.Manager desired) {
+    endpoints(desired).forEach(endpoint -> rejectFloating(state, endpoint.host()));
     List<Node> others =
         state
             .nodes()
@@ -44,6 +45,24 @@ public final class ManagerAddressRules {
                 .findFirst())
         .ifPresent(problem -> {
           throw Rejection.failedPrecondition(problem);
+        });
+  }
+
+  /** Rejects the request if an address that any node claims as its own is a floating address. */
+  public static void checkNotFloating(ClusterState state, String host) {
+    rejectFloating(state, HostAndPort.host(host));
+  }
+
+  private static void rejectFloating(ClusterState state, Object host) {
+    state
+        .floatingAddresses()
+        .filter(
+            it -> host instanceof InetAddress && host.equals(HostAndPort.host(it.spec().address())))
+        .findFirst()
+        .ifPresent(it -> {
+          throw Rejection.failedPrecondition(
+              "%s is the floating address '%s', which moves between nodes; set --advertise-addr and --data-path-addr to addresses that only this host uses"
+                  .formatted(it.spec().address(), it.meta().name()));
         });
   }
 

@@ -1,13 +1,17 @@
 package dev.skep.admission.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +53,23 @@ class ManagerAddressRulesTest {
   private static String rejectionMessage(
       AdmissionFixture fixture, AdmissionFixture.Operation operation) {
     return fixture.rejection(operation).message();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10.0.0.100, 10.0.0.100", "fd00::a, [FD00:0::A]"})
+  void rejectsAFloatingAddress(String address, String host) {
+    FloatingAddress floating =
+        new FloatingAddress(
+            Metadata.of(Samples.id("public"), "public", Map.of()),
+            new FloatingAddress.Spec(address, "", List.of(), null),
+            1);
+    AdmissionFixture fixture = clusterAt("10.0.0.1").and(List.of(new Mutation.Put(floating)));
+
+    assertThat(rejectionMessage(fixture, join("m2", Node.Role.MANAGER, host)))
+        .contains(address + " is the floating address 'public'");
+    assertThatThrownBy(() -> ManagerAddressRules.checkNotFloating(fixture.state(), host))
+        .hasMessageContaining("--data-path-addr");
+    assertThat(fixture.admits(join("m2", Node.Role.MANAGER, "10.0.0.2"))).isTrue();
   }
 
   @ParameterizedTest

@@ -37,7 +37,18 @@ prove_identity() {
   echo "key-digest=$(printf %s%s "$1" "$(unlock_key)" | sha256sum | cut -c -64)"
 }
 
+# A floating address leaves the host during a drain, and would lead the next login to another node. HostAddress
+# describes how to recognize one.
+reject_floating_login() {
+  address=$(echo "$ssh_connection" | awk '{ print $3 }')
+  if ip -o address show to "$address" 2> /dev/null | grep -v '^1:' |
+    grep -qE '/32 scope host |/128 .*nodad .*deprecated .*noprefixroute'; then
+    fail "$address is a floating address, which $(uname -n) currently holds; specify the host's own SSH address"
+  fi
+}
+
 facts() { # Prints the KEY=VALUE lines that HostFacts reads. Changes nothing.
+  reject_floating_login
   check | sed 's/^/problem=/'
   usable_formats | sed 's/^/format=/'
   { bound_ports tcp 0A; bound_ports udp 07; } | sed 's/^/bound=/'

@@ -104,7 +104,7 @@ record HostSelfCheck(Resolver resolver, HttpProxySettings httpProxy, Duration ti
     } else if (outcomes.isEmpty()) {
       throw new IssuanceException(
           Reason.DNS_NOT_FOUND,
-          "%s does not resolve; create an A or AAAA record that points to a node of the cluster"
+          "%s does not resolve; create an A or AAAA record that points to a node or a floating address of the cluster"
               .formatted(host));
     } else if (outcomes.containsValue(Outcome.WRONG_RESPONSE)) {
       throw new IssuanceException(

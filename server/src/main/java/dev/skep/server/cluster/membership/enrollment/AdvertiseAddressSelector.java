@@ -1,5 +1,8 @@
 package dev.skep.server.cluster.membership.enrollment;
 
+import dev.skep.net.host.HostNetwork;
+import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.LifecycleException;
 import java.net.Inet4Address;
@@ -12,6 +15,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -20,8 +24,9 @@ import java.util.stream.Stream;
  * Unlike Swarm, it also accepts hostnames.
  *
  * @param interfaces the host's network interfaces that are up
+ * @param floating the floating addresses that the host holds, which are never selected or accepted
  */
-record AdvertiseAddressSelector(List<Interface> interfaces) {
+record AdvertiseAddressSelector(List<Interface> interfaces, Set<InetAddress> floating) {
   /** Matches engine bridges and container interfaces, which are not reachable from other hosts. */
   private static final Pattern INTERNAL =
       Pattern.compile("docker0|docker_gwbridge|br-.*|veth.*|skep.*|vx-.*");
@@ -32,6 +37,11 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
 
   AdvertiseAddressSelector {
     interfaces = List.copyOf(interfaces);
+    floating = Set.copyOf(floating);
+  }
+
+  AdvertiseAddressSelector(List<Interface> interfaces) {
+    this(interfaces, Set.of());
   }
 
   /** A network interface and its addresses. */
@@ -59,12 +69,23 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
                   Collections.list(networkInterface.getInetAddresses())));
         }
       }
-    } catch (SocketException e) {
+      return new AdvertiseAddressSelector(found, findFloating(all));
+    } catch (SocketException | KernelException e) {
       throw new LifecycleException(
           LifecycleException.Reason.BAD_ADDRESS,
           "could not list the network interfaces: " + e.getMessage());
     }
-    return new AdvertiseAddressSelector(found);
+  }
+
+  /** Only a host that has an address without a subnet needs the native query. */
+  private static Set<InetAddress> findFloating(List<NetworkInterface> interfaces) {
+    return interfaces.stream()
+            .flatMap(device -> device.getInterfaceAddresses().stream())
+            .filter(it -> !it.getAddress().isLoopbackAddress())
+            .anyMatch(it ->
+                it.getNetworkPrefixLength() == it.getAddress().getAddress().length * Byte.SIZE)
+        ? HostNetwork.read(NetworkNamespace.CURRENT).floatingAddresses()
+        : Set.of();
   }
 
   /**
@@ -83,6 +104,7 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
       return new HostPort(text(addressOf(matching.get())), parsed.port());
     }
     InetAddress resolved = resolve(parsed.host());
+    rejectFloating(resolved);
     if (resolved.isAnyLocalAddress()) {
       throw invalidAddress(INVALID_ADVERTISE_ADDRESS);
     }
@@ -108,6 +130,7 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
       throw invalidAddress(
           "listen address must be an IP address or network interface (with optional port number)");
     }
+    rejectFloating(InetAddress.ofLiteral(parsed.host()));
     return parsed;
   }
 
@@ -125,7 +148,19 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
       throw invalidAddress(
           "data path address must be an IP address or network interface, not " + requested);
     }
+    if (!requested.isBlank()) {
+      rejectFloating(InetAddress.ofLiteral(requested));
+    }
     return requested.strip();
+  }
+
+  private void rejectFloating(InetAddress address) {
+    if (floating.contains(address)) {
+      throw invalidAddress(
+          text(address)
+              + " is a floating address, which moves between nodes; use one of this host's own addresses: "
+              + String.join(", ", all()));
+    }
   }
 
   /** Returns all addresses at which other hosts might reach this host. */
@@ -170,7 +205,7 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
             + location);
   }
 
-  private static InetAddress addressOf(Interface networkInterface) {
+  private InetAddress addressOf(Interface networkInterface) {
     List<InetAddress> ipv4 =
         usableAddresses(networkInterface).filter(Inet4Address.class::isInstance).toList();
     List<InetAddress> preferred =
@@ -195,8 +230,9 @@ record AdvertiseAddressSelector(List<Interface> interfaces) {
         .findFirst();
   }
 
-  private static Stream<InetAddress> usableAddresses(Interface networkInterface) {
+  private Stream<InetAddress> usableAddresses(Interface networkInterface) {
     return networkInterface.addresses().stream()
+        .filter(address -> !floating.contains(address))
         .filter(address -> !address.isLinkLocalAddress() && !address.isMulticastAddress());
   }
 

@@ -94,7 +94,7 @@ public final class EnrollmentService {
     SigningRequest key = signingRequest(request);
     Id node = key.nodeId();
     if (access.store().state().node(node).isEmpty()) {
-      checkDataPath(request);
+      checkNodeAddresses(request);
       NewNode newNode =
           new NewNode(
               node,
@@ -114,9 +114,11 @@ public final class EnrollmentService {
     return issueCertificate(node, key, request.address());
   }
 
-  private void checkDataPath(EnrollmentProtocol.Request request) {
+  private void checkNodeAddresses(EnrollmentProtocol.Request request) {
     String specified = request.description().dataPathAddress();
     try {
+      ManagerAddressRules.checkNotFloating(access.store().state(), request.address());
+      ManagerAddressRules.checkNotFloating(access.store().state(), specified);
       NodeAdmission.checkDataPathFamily(
           access.store().state(), specified.isEmpty() ? request.address() : specified);
     } catch (RejectedException e) {

@@ -8,6 +8,7 @@ import dev.skep.server.cluster.membership.enrollment.AdvertiseAddressSelector.In
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class AdvertiseAddressSelectorTest {
@@ -15,6 +16,24 @@ class AdvertiseAddressSelectorTest {
       new Interface("lo", true, List.of(InetAddress.ofLiteral("127.0.0.1")));
   private static final Interface ETH0 = networkInterface("eth0", "10.77.0.1", "fe80::1", "fd00::1");
   private static final Interface ETH1 = networkInterface("eth1", "10.88.0.1");
+
+  @Test
+  void neitherSelectsNorAcceptsAFloatingAddress() {
+    AdvertiseAddressSelector selector =
+        new AdvertiseAddressSelector(
+            List.of(networkInterface("eth0", "10.77.0.100", "10.77.0.1")),
+            Set.of(InetAddress.ofLiteral("10.77.0.100")));
+
+    assertThat(selector.all()).containsExactly("10.77.0.1");
+    assertThat(selector.advertiseAddress("", 2377)).hasToString("10.77.0.1:2377");
+    assertThat(selector.dataPathAddress("eth0")).isEqualTo("10.77.0.1");
+    assertThatThrownBy(() -> selector.advertiseAddress("10.77.0.100", 2377))
+        .hasMessageContaining("is a floating address");
+    assertThatThrownBy(() -> selector.dataPathAddress("10.77.0.100"))
+        .hasMessageContaining("is a floating address");
+    assertThatThrownBy(() -> selector.listenAddress("10.77.0.100", new HostPort("0.0.0.0", 2377)))
+        .hasMessageContaining("is a floating address");
+  }
 
   @Test
   void selectsAddressAutomaticallyWhenOnlyOneIsUsable() {
