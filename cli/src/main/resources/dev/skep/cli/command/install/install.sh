@@ -13,6 +13,7 @@ staging=/var/cache/skep-install
 maintenance_log=/var/log/skep-maintenance.log
 engine_config=/etc/docker/daemon.json
 engine_data=/var/lib/docker
+keepalived_config=/etc/keepalived/keepalived.conf
 # Space for an archive, its extracted files, and the Raft log.
 required_mib=600
 # The version in RHEL 9. The package build reads this line, and checks the release against it.
@@ -180,11 +181,11 @@ check() { # Prints one line for each requirement that this host does not meet. C
 # Waits for other users of the package database, such as unattended upgrades on a new server.
 apt_get() { quietly apt-get -qy -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold "$@"; }
 
-install_package() { # Installs the package $1 with apt, or $2 with dnf.
+install_package() { # Installs the package $1 with apt, or $2 with dnf. $3 is an optional flag for apt.
   if has apt-get; then
     # One unreachable repository fails the update, although the package may be available.
     apt-get -q update > /dev/null 2>&1 || true
-    apt_get install --no-remove "$1"
+    apt_get install --no-remove ${3:+"$3"} "$1"
   else
     quietly dnf install -y "$2"
   fi
@@ -209,10 +210,18 @@ install_programs() {
   has_rsync || install_package rsync rsync
 }
 
+# Only floating addresses need keepalived, and they report a node that lacks it. The package's own service starts only
+# if it has a configuration, which may remain from an earlier installation.
+install_keepalived() {
+  has keepalived || [ -s "$keepalived_config" ] || (install_package keepalived keepalived --no-install-recommends) ||
+    echo 'warning: keepalived was not installed, so this node cannot hold a floating address' >&2
+}
+
 install_dependencies() {
   # The engine is first, so that nothing has changed if the distribution has no package for it.
   has_engine || install_engine
   install_programs
+  install_keepalived
   if [ -z "$(setting engine '')" ] && systemctl cat docker.service > /dev/null 2>&1; then
     quietly systemctl enable docker.service
     start_service start docker

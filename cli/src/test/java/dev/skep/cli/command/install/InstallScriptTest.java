@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -139,14 +140,54 @@ class InstallScriptTest {
     assertThat(result.output().lines()).containsExactly("package nftables", "tarball");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true                              | package keepalived
+          has() { true; }                   | done
+          echo old > keepalived.conf        | done
+          install_package() { exit 1; }     | warning: keepalived was not installed
+          """)
+  void keepalivedIsOptionalAndNeverStartsWithAnOldConfiguration(String difference, String output)
+      throws Exception {
+    Result result =
+        run(
+            "keepalived_config=keepalived.conf; has() { false; }; install_package() { echo package $1; }; "
+                + difference
+                + "; install_keepalived; echo done");
+
+    assertThat(result.output()).startsWith(output).endsWith("done\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2: eth0 inet 10.99.0.100/32 scope host dynamic eth0, 1",
+    "2: eth0 inet6 fd99::100/128 scope global nodad deprecated dynamic noprefixroute, 1",
+    "2: eth0 inet 10.99.0.1/32 scope global dynamic eth0, 0",
+    "2: eth0 inet6 fd99::1/128 scope global dynamic noprefixroute, 0",
+    "1: lo inet 10.99.0.1/32 scope host lo, 0"
+  })
+  void rejectsALoginThroughAFloatingAddress(String address, int exitCode) throws Exception {
+    Result result =
+        run(
+            ". ./remote.sh; ssh_connection=; ip() { echo '%s'; }; reject_floating_login"
+                .formatted(address));
+
+    assertThat(result.exitCode()).as(result.output()).isEqualTo(exitCode);
+  }
+
   private Result install(String difference) throws IOException, InterruptedException {
     return run(difference + "\ninstall_release root");
   }
 
   private Result run(String commands) throws IOException, InterruptedException {
-    try (InputStream script =
-        Objects.requireNonNull(RemoteHost.class.getResourceAsStream("install.sh"))) {
-      Files.copy(script, directory.resolve("install.sh"));
+    for (String name : List.of("install.sh", "remote.sh")) {
+      try (InputStream script =
+          Objects.requireNonNull(RemoteHost.class.getResourceAsStream(name))) {
+        Files.copy(script, directory.resolve(name));
+      }
     }
     Process shell =
         new ProcessBuilder("sh", "-c", "skep_functions_only=1; . ./install.sh\n" + HOST + commands)
