@@ -42,6 +42,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -326,7 +327,8 @@ public final class Agent implements AutoCloseable {
     reconcilers.wakeAll();
   }
 
-  private boolean hasRebooted() {
+  /** Returns whether the host has rebooted since the cache was saved, or there was no cache. */
+  public boolean hasRebooted() {
     return !runtime.epoch().equals(cachedState.epoch());
   }
 
@@ -439,6 +441,25 @@ public final class Agent implements AutoCloseable {
    */
   public void leaveNetworks() {
     networks.leave();
+  }
+
+  /** Sets the non-blocking listener that receives each network update before it is applied. */
+  public void setNetworksListener(Consumer<NodeNetworks> listener) {
+    networks.setListener(listener);
+  }
+
+  /** Removes the floating addresses from the networks and the cache, until a manager sends them. */
+  public void dropFloatingAddresses() {
+    if (!cachedState.networks().floatingAddresses().isEmpty()) {
+      networks.restore(cachedState.networks());
+    }
+    networks.dropFloatingAddresses();
+    scheduleCacheSave();
+  }
+
+  /** See {@link ProxyManager#isServing}. */
+  public boolean isProxyServing(Predicate<Id> tasks) throws InterruptedException {
+    return proxy.isPresent() && proxy.get().isServing(reconcilers, tasks);
   }
 
   /** Returns whether the local task with the given network address has custom DNS servers. */

@@ -1,8 +1,11 @@
 package dev.skep.agent;
 
+import dev.skep.agent.floating.CheckState;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +45,7 @@ public final class EngineProbe {
   private final ContainerRuntime runtime;
   private final Runnable onChanged;
   private volatile String error = "";
+  private final AtomicReference<CheckState> pings = new AtomicReference<>(CheckState.INITIAL);
   private volatile String diskFailure = "";
 
   /**
@@ -78,6 +82,7 @@ public final class EngineProbe {
       // A rejection, for example by an authorization plugin, shows that the engine is running.
       error = e instanceof RuntimeFailure.Unavailable ? e.message() : "";
     }
+    pings.updateAndGet(state -> state.next(error.isEmpty()));
     if (!error.equals(before)) {
       onChanged.run();
     }
@@ -124,6 +129,16 @@ public final class EngineProbe {
       }
       onChanged.run();
     }
+  }
+
+  /**
+   * Returns whether the engine works. Unlike {@link #error}, it tolerates a slow engine: one that
+   * has exited fails after about 3 seconds, and one that hangs after about 18.
+   */
+  public CheckState.Result result() {
+    return diskHangs() || !diskFailure.isEmpty()
+        ? CheckState.Result.FAILED
+        : Objects.requireNonNull(pings.get()).result();
   }
 
   /** Returns how long to wait before the next {@link #check}. */

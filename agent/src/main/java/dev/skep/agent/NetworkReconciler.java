@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,7 @@ final class NetworkReconciler {
 
   private List<NetworkStateLine> lines = List.of();
   private long lastNumber;
+  private Consumer<NodeNetworks> listener = _ -> {};
   private NodeNetworks desired = EMPTY;
   private NodeNetworks applied = EMPTY;
 
@@ -129,6 +131,7 @@ final class NetworkReconciler {
       desired =
           NetworkStateLine.parse(
               message.revision(), message.port(), message.encryptionPort(), lines);
+      listener.accept(desired);
     }
     reconcileAction.request();
     return true;
@@ -177,6 +180,25 @@ final class NetworkReconciler {
       // Use a nonzero revision, so that networks left by a previous agent process are removed even
       // if this one never received an update.
       desired = new NodeNetworks(Math.max(1, desired.revision()), desired.port(), List.of());
+    }
+    reconcileAction.request();
+  }
+
+  /** See {@link Agent#setNetworksListener}. */
+  synchronized void setListener(Consumer<NodeNetworks> value) {
+    listener = value;
+  }
+
+  /** See {@link Agent#dropFloatingAddresses}. */
+  void dropFloatingAddresses() {
+    synchronized (this) {
+      NodeNetworks before = desired;
+      desired = before.withFloatingAddresses(List.of());
+      // keepalived can be running although the cache was lost.
+      listener.accept(desired);
+      if (before.floatingAddresses().isEmpty()) {
+        return;
+      }
     }
     reconcileAction.request();
   }

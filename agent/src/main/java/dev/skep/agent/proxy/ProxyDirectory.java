@@ -60,6 +60,11 @@ final class ProxyDirectory {
     return new MasterSocket(socket(task).socket(), root.resolve("p"));
   }
 
+  /** Like {@link #probeSocket}, for the thread of the {@link ServingProbe}. */
+  MasterSocket servingSocket(Id task) {
+    return new MasterSocket(socket(task).socket(), root.resolve("r"));
+  }
+
   /** Creates the directories that a task mounts, unless they exist. */
   void prepare(Id task) throws IOException {
     host.prepareTmpfs();

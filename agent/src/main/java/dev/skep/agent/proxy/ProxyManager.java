@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -182,6 +183,15 @@ public final class ProxyManager implements AutoCloseable {
   private static ContainerSpec.Mount bind(Path source, String target, boolean readOnly) {
     return ContainerSpec.Mount.of(
         ContainerSpec.Mount.Type.BIND, source.toAbsolutePath().toString(), target, readOnly);
+  }
+
+  /**
+   * Returns whether one of the selected tasks has loaded its routes and accepts requests. Returns
+   * at once for a proxy that has exited, and after about three seconds for one that hangs. One
+   * thread at a time may call this method.
+   */
+  public boolean isServing(ProxyTasks tasks, Predicate<Id> selected) throws InterruptedException {
+    return new ServingProbe(directory, tasks, hangTimeouts.confirmation()).isServing(selected);
   }
 
   /** Returns the problem that keeps the proxy from applying its configuration, if there is one. */

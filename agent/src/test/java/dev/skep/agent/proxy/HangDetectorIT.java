@@ -82,6 +82,22 @@ class HangDetectorIT {
   }
 
   @Test
+  void proxyServesWithoutRoutesInTheAgentButNotWhileFrozenOrKilled() throws InterruptedException {
+    proxy.restartAgent();
+    waitUntil(this::isServing);
+    signal("STOP", worker);
+    assertThat(isServing()).isFalse();
+    signal("CONT", worker);
+    waitUntil(this::isServing);
+    proxy.stop();
+    assertThat(isServing()).isFalse();
+  }
+
+  private boolean isServing() throws InterruptedException {
+    return proxy.manager().isServing(proxy, _ -> true);
+  }
+
+  @Test
   void singleExpiredProbeKillsNothing() {
     signal("STOP", worker);
     waitUntil(() -> proxy.unresponsive);
@@ -98,6 +114,7 @@ class HangDetectorIT {
       slow.send("GET", HOST, "/slow");
       proxy.slowStarted.acquireUninterruptibly();
       signal("USR1", master);
+      waitUntil(() -> !isServing());
 
       await().during(Duration.ofSeconds(5)).until(proxy.killReasons::isEmpty);
       proxy.slowMayFinish.release();

@@ -62,6 +62,9 @@ final class ProbeNetwork {
         directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
     Link.Tunnel tunnel = underlay.tunnel(VNI, desired.port());
     Map<Ipv4, InetAddress> peers = peerHosts(desired, underlay);
+    desired.peers().stream()
+        .filter(peer -> isDownCandidate(peer, desired))
+        .forEach(peer -> peers.remove(peer.tunnelAddress()));
     int mtu = underlay.vxlanMtu();
     Ipv4 address = self.get().tunnelAddress();
     if (!namespace.call(() -> configure(tunnel, mtu, address, peers, report))) {
@@ -75,6 +78,16 @@ final class ProbeNetwork {
     }
     return Optional.of(
         new TunnelPath(namespace, false, desired.port(), mtu, underlay.pathMtu() - mtu));
+  }
+
+  /**
+   * A node that is down can still be running, such as a locked manager, but its backends become
+   * outdated. The missing replies distinguish this from a loss of quorum, and make it hand over its
+   * floating addresses.
+   */
+  private static boolean isDownCandidate(Member peer, NodeNetworks desired) {
+    return peer.state() == Member.State.DOWN
+        && desired.floatingAddresses().stream().anyMatch(it -> it.candidates().contains(peer.id()));
   }
 
   /** Returns the data path addresses of the other nodes, by tunnel address. */

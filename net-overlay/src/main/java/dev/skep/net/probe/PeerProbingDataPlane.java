@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -176,6 +177,15 @@ public final class PeerProbingDataPlane implements DataPlane {
    */
   public List<Condition> conditions() {
     return conditions;
+  }
+
+  /** Returns the peers that respond to no unencrypted probe. Thread-safe and non-blocking. */
+  public Set<Id> unreachablePeers() {
+    return table.paths().stream()
+        .filter(path -> !path.tunnel().encrypted())
+        .filter(path -> path.state().isBroken() && path.state().largest() == 0)
+        .map(path -> path.peer().id())
+        .collect(Collectors.toSet());
   }
 
   /** Returns the paths that are avoided at the moment. Thread-safe and non-blocking. */

@@ -489,6 +489,11 @@ final class Daemon implements AutoCloseable {
     return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
+  /** See {@link NodeDaemon#handOverAddresses}. */
+  void handOverAddresses() {
+    node.handOverAddresses();
+  }
+
   /** Prepares the cluster for a planned exit. See {@link NodeDaemon#depart}. */
   void depart(Node.Departure.Kind kind) throws InterruptedException {
     node.depart(kind);

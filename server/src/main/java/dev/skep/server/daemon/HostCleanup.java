@@ -8,7 +8,10 @@ import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Libc;
+import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.overlay.NetworkSupport;
+import dev.skep.net.vrrp.Keepalived;
+import dev.skep.net.vrrp.VrrpException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -51,6 +54,7 @@ final class HostCleanup {
     }
     HostCleanup cleanup = new HostCleanup(settings);
     try (Closeable _ = DataDirectory.lock(settings.dataDir())) {
+      cleanup.removeFloatingAddresses();
       cleanup.removeContainers();
       cleanup.removeKernelNetworks();
       Libc.unmountIfMounted(settings.dataDir().resolve(DockerRuntime.TASK_FILES).toString());
@@ -60,6 +64,15 @@ final class HostCleanup {
     if (!cleanup.failures.isEmpty()) {
       throw StartupException.failure(
           "cleanup is incomplete: " + String.join("; ", cleanup.failures));
+    }
+  }
+
+  private void removeFloatingAddresses() {
+    try {
+      Keepalived.remove(
+          NetworkNamespace.CURRENT, HostNetwork.vrrpDirectory(Daemon.socketMarkers(settings)));
+    } catch (VrrpException e) {
+      failures.add(String.valueOf(e.getMessage()));
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.skep.server.daemon;
 
 import dev.skep.agent.docker.DockerRuntime;
+import dev.skep.agent.floating.AddressHost;
+import dev.skep.agent.floating.KernelAddressHost;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -49,6 +51,7 @@ import org.slf4j.LoggerFactory;
  * @param status returns the state of the kernel's networking, or empty if skep does not configure
  *     it or has not read it yet; returns quickly
  * @param watch starts reacting to kernel events, and accepts the listener for changes of the status
+ * @param addresses holds the floating addresses
  */
 record HostNetwork(
     DataPlane dataPlane,
@@ -59,7 +62,8 @@ record HostNetwork(
     Supplier<List<ServiceConnectionCount>> connections,
     Supplier<List<TunnelPath>> tunnelPaths,
     Supplier<Optional<NodeNetworkStatus>> status,
-    Consumer<Runnable> watch) {
+    Consumer<Runnable> watch,
+    AddressHost addresses) {
   private static final Logger LOG = LoggerFactory.getLogger(HostNetwork.class);
 
   /** Creates the host network when this host joins a cluster. */
@@ -118,6 +122,11 @@ record HostNetwork(
     return sockets.resolveSibling("engine-resolv.conf");
   }
 
+  /** Returns the directory for keepalived's files, given the directory of the marker files. */
+  static Path vrrpDirectory(Path sockets) {
+    return sockets.resolveSibling("vrrp");
+  }
+
   /** Opens the networking of this process's own host. */
   private record KernelFactory(
       Path namespaces, Path sockets, Optional<HostPort> metrics, LoadBalancerMode loadBalancerMode)
@@ -148,7 +157,8 @@ record HostNetwork(
           kernel::connectionCounts,
           kernel::tunnelPaths,
           () -> kernel.reconciledStatus().map(ports::addCondition),
-          kernel::watch);
+          kernel::watch,
+          new KernelAddressHost(vrrpDirectory(sockets)));
     }
 
     @Override
@@ -203,6 +213,7 @@ record HostNetwork(
         List::of,
         List::of,
         Optional::empty,
-        _ -> {});
+        _ -> {},
+        AddressHost.NONE);
   }
 }

@@ -6,8 +6,12 @@ import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.floating.CheckState;
+import dev.skep.agent.floating.FloatingAddressAgent;
 import dev.skep.agent.floating.HookExecutor;
 import dev.skep.agent.floating.MoveHookManager;
+import dev.skep.agent.floating.MoveHooks;
+import dev.skep.agent.floating.NodeChecks;
 import dev.skep.agent.history.DiskSampler;
 import dev.skep.agent.history.HistoryRecorder;
 import dev.skep.agent.history.MetricHistory;
@@ -52,6 +56,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -59,6 +64,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -106,6 +112,7 @@ final class LocalAgent implements NodeAgent {
 
   private final Optional<ProxyManager> proxy;
   private final Optional<MoveHookManager> hooks;
+  private final FloatingAddressAgent addresses;
   private final RoutedPortMonitor routedPorts;
   private final DataPath dataPath;
   private final StatusOutbox outbox;
@@ -187,6 +194,13 @@ final class LocalAgent implements NodeAgent {
     this.runtime = runtime;
     this.ownsRuntime = ownsRuntime;
     this.outbox = new StatusOutbox(reportsAvailable);
+    this.engineProbe = new EngineProbe(runtime, reportsAvailable);
+    this.addresses =
+        new FloatingAddressAgent(
+            network.addresses(),
+            new LocalChecks(),
+            hooks.<MoveHooks>map(it -> it).orElse(MoveHooks.NONE),
+            reportsAvailable);
     this.agent =
         new Agent(
             settings,
@@ -195,12 +209,12 @@ final class LocalAgent implements NodeAgent {
             outbox,
             context,
             leases,
-            dataPlane,
+            addresses.guard(dataPlane),
             proxy);
     network.nameservers().accept(agent::hasNameservers);
     network.watch().accept(agent::onNetworkStatusChanged);
+    agent.setNetworksListener(addresses::assign);
     agent.start();
-    this.engineProbe = new EngineProbe(runtime, reportsAvailable);
     // The first session must not report an unavailable engine or a failed disk as healthy, which
     // would cancel a failover.
     CompletableFuture<Boolean> diskChecked = new CompletableFuture<>();
@@ -371,7 +385,8 @@ final class LocalAgent implements NodeAgent {
   private Optional<NodeNetworkStatus> currentNetworkStatus() {
     return runtime
         .networkStatus()
-        .flatMap(engine -> network.status().get().map(kernel -> combine(kernel, engine)));
+        .flatMap(engine -> network.status().get().map(kernel -> combine(kernel, engine)))
+        .flatMap(status -> addresses.statuses().map(status::withFloatingAddresses));
   }
 
   private List<Node.Port> conflictingPorts() {
@@ -483,6 +498,28 @@ final class LocalAgent implements NodeAgent {
     agent.onSessionStart();
     networkStatus.onSessionStart();
     dataPlane.setLaggingNodes(List.of());
+    addresses.setHasLeader(true);
+  }
+
+  @Override
+  public void onSessionEnd() {
+    addresses.setHasLeader(false);
+  }
+
+  @Override
+  public void onRejected() {
+    removeAddresses();
+  }
+
+  @Override
+  public void handOverAddresses() {
+    addresses.handOver();
+  }
+
+  private void removeAddresses() {
+    agent.dropFloatingAddresses();
+    addresses.awaitHandover();
+    hooks.ifPresent(it -> it.assign(List.of()));
   }
 
   @Override
@@ -544,10 +581,10 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public boolean drain(Duration timeout) {
+    removeAddresses();
     agent.onRequestedPulls(new RequestedPulls(List.of(), List.of()));
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
     boolean idle = waitFor(agent::isIdle, timeout);
-    hooks.ifPresent(it -> it.assign(List.of()));
     agent.releaseVolumes();
     // Leftover networks would cause conflicts when this node joins a cluster again.
     agent.leaveNetworks();
@@ -565,6 +602,33 @@ final class LocalAgent implements NodeAgent {
   @Override
   public List<String> startPinnedTasks() {
     return agent.startPinnedTasks();
+  }
+
+  private final class LocalChecks implements NodeChecks {
+    @Override
+    public CheckState.Result engine() {
+      return engineProbe.result();
+    }
+
+    @Override
+    public boolean probeProxy(Predicate<Id> tasks) throws InterruptedException {
+      return agent.isProxyServing(tasks);
+    }
+
+    @Override
+    public List<Node.Port> conflictingPorts() {
+      return network.portsInUse().get();
+    }
+
+    @Override
+    public Set<Id> unreachableNodes() {
+      return dataPlane.unreachablePeers();
+    }
+
+    @Override
+    public boolean hasRebooted() {
+      return agent.hasRebooted();
+    }
   }
 
   private static boolean waitFor(BooleanSupplier condition, Duration timeout) {
@@ -585,6 +649,7 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public void close() {
+    addresses.close();
     metrics.close();
     agent.close();
     proxy.ifPresent(ProxyManager::close);

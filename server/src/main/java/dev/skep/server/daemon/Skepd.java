@@ -121,15 +121,19 @@ public final class Skepd {
     }
   }
 
-  /** Prepares the exit if systemd is restarting the daemon or shutting down the host. */
+  /** Prepares the exit if systemd restarts or stops the daemon, or shuts down the host. */
   private static void depart(Daemon daemon, Settings settings) {
     try {
-      Optional<Node.Departure.Kind> kind = SystemdJobs.findDeparture();
+      String jobs = SystemdJobs.list();
+      Optional<Node.Departure.Kind> kind = SystemdJobs.parse(jobs);
       if (kind.equals(Optional.of(Node.Departure.Kind.RESTART))) {
         TemporaryDns.start(settings);
       }
       if (kind.isPresent()) {
         daemon.depart(kind.get());
+      } else if (SystemdJobs.stopsDaemon(jobs)) {
+        // Without the daemon, the node would keep sending clients to outdated tasks.
+        daemon.handOverAddresses();
       }
     } catch (IOException | InterruptedException | RuntimeException e) {
       LOG.warn("cannot announce a restart or a host shutdown to the cluster: {}", e.toString());

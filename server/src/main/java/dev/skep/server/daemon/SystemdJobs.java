@@ -22,14 +22,14 @@ final class SystemdJobs {
   private SystemdJobs() {}
 
   /**
-   * Returns why systemd is stopping this process. The result is empty if systemd did not start it,
-   * and for {@code systemctl stop}, after which neither the daemon nor its containers may return.
+   * Returns the relevant jobs as lines with the columns ID, unit, job type and state. The result is
+   * empty if systemd did not start this process.
    *
    * @throws IOException if {@code systemctl} fails or does not respond
    */
-  static Optional<Departure.Kind> findDeparture() throws IOException, InterruptedException {
+  static String list() throws IOException, InterruptedException {
     if (System.getenv("NOTIFY_SOCKET") == null) {
-      return Optional.empty();
+      return "";
     }
     ProcessBuilder command =
         new ProcessBuilder(
@@ -47,23 +47,31 @@ final class SystemdJobs {
       if (process.exitValue() != 0) {
         throw new IOException("systemctl list-jobs failed: " + output.strip());
       }
-      return parse(output);
+      return output;
     } finally {
       process.destroyForcibly();
     }
   }
 
-  /** Interprets lines with the columns ID, unit, job type and state. */
+  /**
+   * Returns the departure to announce. The result is empty for {@code systemctl stop}, after which
+   * neither the daemon nor its containers may return.
+   */
   static Optional<Departure.Kind> parse(String jobs) {
-    List<List<String>> rows =
-        jobs.lines().map(line -> List.of(line.strip().split("\\s+"))).toList();
-    if (hasJob(rows, SHUTDOWN_UNIT, "start")) {
+    if (hasJob(jobs, SHUTDOWN_UNIT, "start")) {
       return Optional.of(Departure.Kind.SHUTDOWN);
     }
-    return Optional.of(Departure.Kind.RESTART).filter(_ -> hasJob(rows, DAEMON_UNIT, "restart"));
+    return Optional.of(Departure.Kind.RESTART).filter(_ -> hasJob(jobs, DAEMON_UNIT, "restart"));
   }
 
-  private static boolean hasJob(List<List<String>> rows, String unit, String type) {
-    return rows.stream().anyMatch(row -> row.contains(unit) && row.contains(type));
+  /** Returns whether systemd stops the daemon without starting it again. */
+  static boolean stopsDaemon(String jobs) {
+    return hasJob(jobs, DAEMON_UNIT, "stop");
+  }
+
+  private static boolean hasJob(String jobs, String unit, String type) {
+    return jobs.lines()
+        .map(line -> List.of(line.strip().split("\\s+")))
+        .anyMatch(row -> row.contains(unit) && row.contains(type));
   }
 }

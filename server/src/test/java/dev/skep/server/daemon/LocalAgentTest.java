@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.agent.Agent;
 import dev.skep.agent.docker.DockerRuntime;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.floating.AddressHost;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.agent.usage.SimulatedUsageSource;
 import dev.skep.api.Id;
@@ -94,7 +95,8 @@ class LocalAgentTest {
                 List::of,
                 List::of,
                 Optional::empty,
-                _ -> {}),
+                _ -> {},
+                AddressHost.NONE),
             new DataPath("10.0.0.1", false),
             Map.of(),
             new AgentMetrics(new PrometheusRegistry()),

@@ -24,4 +24,11 @@ class SystemdJobsTest {
     assertThat(SystemdJobs.parse("153 skepd.service stop running\n")).isEmpty();
     assertThat(SystemdJobs.parse("")).isEmpty();
   }
+
+  @Test
+  void onlyAStopJobStopsTheDaemonPermanently() {
+    assertThat(SystemdJobs.stopsDaemon("153 skepd.service stop running\n")).isTrue();
+    assertThat(SystemdJobs.stopsDaemon("153 skepd.service restart running\n")).isFalse();
+    assertThat(SystemdJobs.stopsDaemon("")).isFalse();
+  }
 }

@@ -85,6 +85,9 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
    */
   boolean drain(Duration timeout);
 
+  /** Lets other nodes take this node's floating addresses. Blocks for at most six seconds. */
+  default void handOverAddresses() {}
+
   /** Returns the names of the pinned tasks that wait for a manager after a reboot. */
   default List<String> waitingPinnedTasks() {
     return List.of();

@@ -54,6 +54,12 @@ public interface SessionAgent {
    */
   void onSessionStart();
 
+  /** Called when a session, or an attempt to open one, has ended. */
+  default void onSessionEnd() {}
+
+  /** Called before the tasks are stopped because the cluster no longer accepts this host. */
+  default void onRejected() {}
+
   /** Receives the cluster's feature level, above which the agent must report nothing. */
   default void onFeatureLevel(int level) {}
 

@@ -227,6 +227,7 @@ public final class SessionClient implements AutoCloseable {
           established ? pacing().afterSession(random) : pacing().afterFailure(elapsed, random));
     } finally {
       established = false;
+      agent.onSessionEnd();
     }
   }
 
@@ -389,6 +390,7 @@ public final class SessionClient implements AutoCloseable {
   }
 
   private void stopAllTasks() {
+    agent.onRejected();
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
   }
 

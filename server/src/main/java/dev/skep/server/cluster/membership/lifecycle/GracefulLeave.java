@@ -51,6 +51,8 @@ final class GracefulLeave {
     } else if (!force) {
       member.checkLeave();
     }
+    // The session still reports the move.
+    member.agent().handOverAddresses();
     member.disconnect();
     drain(member.agent());
   }

@@ -102,6 +102,7 @@ final class LockedManager implements AutoCloseable {
           "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this"
               + " message.");
     }
+    agent.handOverAddresses();
     GracefulLeave.drain(agent);
   }
 

@@ -690,11 +690,19 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         .or(() -> Optional.ofNullable(locked).map(LockedManager::agent));
   }
 
+  /** See {@link NodeAgent#handOverAddresses}. It needs no quorum. */
+  public void handOverAddresses() {
+    agent().ifPresent(NodeAgent::handOverAddresses);
+  }
+
   /**
    * Prepares the cluster for a planned exit of the daemon, before {@link #close}. For a shutdown,
    * the managers stop and replace the node's tasks. Blocks for at most two minutes.
    */
   public void depart(Node.Departure.Kind kind) throws InterruptedException {
+    if (kind == Node.Departure.Kind.SHUTDOWN) {
+      handOverAddresses();
+    }
     @Nullable Member currentMember = member;
     if (currentMember != null) {
       currentMember.depart(kind);
