@@ -132,11 +132,11 @@ public record ExampleImages(
           List.of(),
           Map.of("RESTIC_IMAGE", Image.of("skep/backup:restic", "restic")));
 
-  /** The images for the DNS-01 challenge: lego, and the name server Knot. */
+  /** The images for DNS updates: lego, and the name server Knot with its clients. */
   public static final ExampleImages DNS =
       new ExampleImages(
           "dns",
-          List.of("lego", "knot"),
+          List.of("lego", "knot", "knot-dnsutils"),
           List.of(),
           Map.of(
               "LEGO_IMAGE",

@@ -1,5 +1,7 @@
 package dev.skep.server.e2e;
 
+import static dev.skep.server.e2e.KnotServer.RIGHT_KEY;
+import static dev.skep.server.e2e.KnotServer.WRONG_KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.RouteClient.RouteReply;
@@ -42,43 +44,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @TestMethodOrder(OrderAnnotation.class)
 class AcmeChallengesIT {
   private static final Duration LIFETIME = Duration.ofSeconds(90);
-  private static final String RIGHT_KEY = "cmlnaHQga2V5IG9mIHRoZSB6b25lIGV4YW1wbGUuY29t";
-  private static final String WRONG_KEY = "d3Jvbmcga2V5IG9mIHRoZSB6b25lIGV4YW1wbGUuY29t";
   private static final String HOSTS = "['*.example.com', example.com]";
   private static final String ANY = "https://any.example.com";
   private static final String EXACT = "https://api.example.com/v1";
   private static final String INTERNAL = "https://any.apps.internal";
-
-  private static final String KNOT =
-      """
-      cd /tmp
-      cat >knot.conf <<END
-      server:
-        listen: 127.0.0.1@53
-        rundir: /tmp
-      database:
-        storage: /tmp
-      key:
-        - id: update-key
-          algorithm: hmac-sha256
-          secret: $0
-      acl:
-        - id: update
-          key: update-key
-          action: update
-      zone:
-        - domain: example.com
-          file: /tmp/zone
-          acl: update
-      END
-      cat >zone <<END
-      @ 1 SOA ns ops 1 60 60 60 1
-      @ 1 NS ns
-      ns 1 A 127.0.0.1
-      shop.cdn 1 A $1
-      END
-      exec /usr/sbin/knotd -c knot.conf
-      """;
 
   /** Redirects HTTP to HTTPS, and accepts any certificate of the cluster. */
   private static final String CDN =
@@ -124,7 +93,7 @@ class AcmeChallengesIT {
     String cdn = outside.address();
     String names = "127.0.0.1 ns.example.com\n" + cdn + " shop.cdn.example.com";
     host.exec("sh", "-c", "echo \"$0\" >>/etc/hosts", names).orThrow();
-    host.docker("run", "-d", "--network=host", knot, "sh", "-ec", KNOT, RIGHT_KEY, cdn).orThrow();
+    KnotServer.start(host, knot, "127.0.0.1", "shop.cdn 1 A " + cdn);
     acme = HostedAcmeServer.start(host, LIFETIME, Map.of(), "-dnsserver=127.0.0.1:53");
     roots = acme.root() + skep("swarm", "ca").orThrow().stdout();
   }
