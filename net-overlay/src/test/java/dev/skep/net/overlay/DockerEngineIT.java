@@ -39,6 +39,7 @@ class DockerEngineIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int VNI = 4242;
   private static final int PUBLISHED = 8080;
+  private static final int HOST_MODE = 8081;
   private static final Ipv4 VIRTUAL = Ipv4.parse("10.0.0.2");
 
   @TempDir static Path directory;
@@ -112,6 +113,7 @@ class DockerEngineIT {
   private static void startTask(Host host) {
     List<String> command = new ArrayList<>(List.of("run", "--detach", "--name=web"));
     command.addAll(List.of("--network=front", "--ip=" + task(host)));
+    command.add("--publish=" + HOST_MODE + ":80");
     command.add("--hostname=on-" + host.name());
     if (!derivesMacAddresses(host)) {
       command.add("--mac-address=" + MacAddress.of(task(host)));
@@ -204,6 +206,22 @@ class DockerEngineIT {
       assertThat(distinctResponses(one, fetch(address, PUBLISHED)))
           .as(address)
           .containsExactly("web:1 on-node-1", "web:1 on-node-2");
+    }
+  }
+
+  @Test
+  void portsOfBothModesAreReachableOnAFloatingAddress() {
+    String address = testBed.spareAddress(1);
+    testBed.host(1).exec("ip", "address", "add", address, "dev", "eth0", "scope", "host").orThrow();
+
+    for (Host client : testBed.hosts()) {
+      for (int port : List.of(PUBLISHED, HOST_MODE)) {
+        for (String[] request : List.of(fetch(address, port), inContainer(fetch(address, port)))) {
+          assertThat(client.exec(request).stdout())
+              .as("%s on %s", List.of(request), client.name())
+              .contains("web:1");
+        }
+      }
     }
   }
 
