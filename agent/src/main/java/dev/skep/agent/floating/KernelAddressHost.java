@@ -4,7 +4,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.agent.AssignedAddress;
 import dev.skep.net.host.AddressProbe;
-import dev.skep.net.host.HostNetwork;
+import dev.skep.net.host.HostInterfaces;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.vrrp.AddressElection;
 import dev.skep.net.vrrp.Keepalived;
@@ -28,7 +28,7 @@ public record KernelAddressHost(Path directory) implements AddressHost {
 
   @Override
   public Function<AssignedAddress, Binding> inspect() {
-    HostNetwork host = HostNetwork.read(NetworkNamespace.CURRENT);
+    HostInterfaces host = HostInterfaces.read(NetworkNamespace.CURRENT);
     @Nullable Reason missing = Keepalived.isInstalled() ? null : ReasonCode.KEEPALIVED_MISSING.of();
     return assigned -> {
       if (assigned.address().isEmpty()) {
@@ -36,7 +36,7 @@ public record KernelAddressHost(Path directory) implements AddressHost {
             "", missing, true, List.of(), host.ownAddresses(assigned.interfaceName()));
       }
       InetAddress address = InetAddress.ofLiteral(assigned.address());
-      HostNetwork.Selection selection =
+      HostInterfaces.Selection selection =
           host.select(address, assigned.interfaceName(), assigned.hasHook());
       String name = selection.interfaceName();
       return new Binding(
@@ -49,7 +49,7 @@ public record KernelAddressHost(Path directory) implements AddressHost {
   }
 
   private static Reason describe(
-      HostNetwork.Problem problem, AssignedAddress assigned, String selected) {
+      HostInterfaces.Problem problem, AssignedAddress assigned, String selected) {
     return switch (problem) {
       case NO_SUCH_INTERFACE -> ReasonCode.ADDRESS_INTERFACE_MISSING.of(assigned.interfaceName());
       case NOT_ON_NETWORK -> ReasonCode.ADDRESS_NOT_ON_NETWORK.of(assigned.address());

@@ -1,6 +1,6 @@
 package dev.skep.server.cluster.membership.enrollment;
 
-import dev.skep.net.host.HostNetwork;
+import dev.skep.net.host.HostInterfaces;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.server.cluster.dispatcher.HostPort;
@@ -84,7 +84,7 @@ record AdvertiseAddressSelector(List<Interface> interfaces, Set<InetAddress> flo
             .filter(it -> !it.getAddress().isLoopbackAddress())
             .anyMatch(it ->
                 it.getNetworkPrefixLength() == it.getAddress().getAddress().length * Byte.SIZE)
-        ? HostNetwork.read(NetworkNamespace.CURRENT).floatingAddresses()
+        ? HostInterfaces.read(NetworkNamespace.CURRENT).floatingAddresses()
         : Set.of();
   }
 

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An immutable snapshot of the host's interfaces, addresses and routes. */
-public final class HostNetwork {
+public final class HostInterfaces {
   /** The devices that do not lead to other machines. */
   private static final Pattern INTERNAL =
       Pattern.compile("lo|docker0|docker_gwbridge|br-[0-9a-f]{12}|veth[0-9a-f]{7}|skep.*");
@@ -55,7 +55,7 @@ public final class HostNetwork {
   private final List<HostAddress> addresses;
   private final List<HostRoute> routes;
 
-  private HostNetwork(NetlinkSocket kernel) {
+  private HostInterfaces(NetlinkSocket kernel) {
     devices =
         kernel.query(Links.listStates()).stream()
             .collect(Collectors.toMap(state -> state.link().index(), state -> state, (a, _) -> a));
@@ -74,12 +74,12 @@ public final class HostNetwork {
    *
    * @throws KernelException if a query fails
    */
-  public static HostNetwork read(NetworkNamespace namespace) {
+  public static HostInterfaces read(NetworkNamespace namespace) {
     try (NetlinkSocket kernel =
         namespace.equals(NetworkNamespace.CURRENT)
             ? NetlinkSocket.open(Family.ROUTE)
             : NetlinkSocket.open(namespace, Family.ROUTE)) {
-      return new HostNetwork(kernel);
+      return new HostInterfaces(kernel);
     }
   }
 
@@ -104,7 +104,7 @@ public final class HostNetwork {
                 ? hasDefaultRoute(own)
                 : device(own.link()).link().name().equals(interfaceName))
         .map(HostAddress::address)
-        .sorted(Comparator.comparing(HostNetwork::isPrivate))
+        .sorted(Comparator.comparing(HostInterfaces::isPrivate))
         .toList();
   }
 

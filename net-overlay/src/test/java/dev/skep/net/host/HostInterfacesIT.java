@@ -4,8 +4,8 @@ import static dev.skep.net.overlay.Lan.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.skep.net.host.HostNetwork.Problem;
-import dev.skep.net.host.HostNetwork.Selection;
+import dev.skep.net.host.HostInterfaces.Problem;
+import dev.skep.net.host.HostInterfaces.Selection;
 import dev.skep.net.netlink.KernelEvent;
 import dev.skep.net.netlink.KernelMonitor;
 import dev.skep.net.netlink.NamespaceDirectory;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests interface selection and probes on a node whose only neighbor is its gateway. */
-class HostNetworkIT {
+class HostInterfacesIT {
   private static final String NODE_MAC = "02:00:00:00:00:01";
   private static final String GATEWAY_MAC = "02:00:00:00:00:02";
   private static final Selection ETH0 = new Selection("eth0", null);
@@ -78,7 +78,7 @@ class HostNetworkIT {
   }
 
   private Selection select(String address, String device, boolean routed) {
-    return HostNetwork.read(node).select(InetAddress.ofLiteral(address), device, routed);
+    return HostInterfaces.read(node).select(InetAddress.ofLiteral(address), device, routed);
   }
 
   private Set<String> probe(String address, boolean routed) throws InterruptedException {
@@ -108,7 +108,7 @@ class HostNetworkIT {
     assertThat(select("10.98.0.1", "", true)).isEqualTo(ETH0);
     assertThat(select("fd97::1", "", true)).isEqualTo(ETH0);
     assertThat(select("10.99.0.100", "eth9", true).problem()).isEqualTo(Problem.NO_SUCH_INTERFACE);
-    assertThat(HostNetwork.read(node).hardwareAddresses()).containsExactly(NODE_MAC);
+    assertThat(HostInterfaces.read(node).hardwareAddresses()).containsExactly(NODE_MAC);
   }
 
   @Test
@@ -124,7 +124,7 @@ class HostNetworkIT {
   @Test
   void distinguishesFloatingAddressesFromThoseOfTheAdministrator() throws Exception {
     shell(node, HOLD);
-    assertThat(HostNetwork.read(node).ownAddresses(""))
+    assertThat(HostInterfaces.read(node).ownAddresses(""))
         .containsExactly(InetAddress.ofLiteral("10.99.0.1"), InetAddress.ofLiteral("fd99::1"));
     shell(
         node,
@@ -134,7 +134,7 @@ class HostNetworkIT {
         ip address add fd99::7/128 dev eth0 nodad preferred_lft 0
         """);
 
-    assertThat(HostNetwork.read(node).floatingAddresses())
+    assertThat(HostInterfaces.read(node).floatingAddresses())
         .containsOnly(InetAddress.ofLiteral("10.99.0.100"), InetAddress.ofLiteral("fd99::100"));
     assertThat(select("10.99.0.100", "", false)).isEqualTo(ETH0);
     for (String address : List.of("10.99.0.1", "10.99.0.7", "10.99.0.8", "fd99::7")) {
