@@ -62,7 +62,7 @@ groups:
 
       # A failed renewal makes a route degraded, so this alert fires long before its certificate expires.
       - alert: RouteUnhealthy
-        expr: max by (route, service) (skep_route_health{state!="ready", reason!="ScaledToZero"})
+        expr: max by (route, service) (skep_route_health{state!~"ready|suspended", reason!="ScaledToZero"})
         for: 10m
         labels: {severity: warning}
         annotations:

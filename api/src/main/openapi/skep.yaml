@@ -2185,6 +2185,68 @@ paths:
             application/json:
               schema: { type: array, items: { $ref: "#/components/schemas/RouteView" } }
         default: { $ref: "#/components/responses/Error" }
+  /routes/{host}/suspend:
+    post:
+      tags: [routes]
+      operationId: suspendRoute
+      summary: Suspend a host
+      description: The response does not wait for the proxies. A deployer must manage all routes of the host.
+      parameters:
+        - name: host
+          in: path
+          required: true
+          description: The host name of a route.
+          schema: { type: string }
+      requestBody:
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/SuspendRouteRequest" }
+      responses:
+        "200":
+          description: The current state.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/SuspensionView" }
+        default: { $ref: "#/components/responses/Error" }
+  /routes/{host}/resume:
+    post:
+      tags: [routes]
+      operationId: resumeRoute
+      summary: Resume a host
+      description: The response does not wait for the proxies. A deployer must manage all routes of the host.
+      parameters:
+        - name: host
+          in: path
+          required: true
+          description: The host name of a route.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The current state.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/SuspensionView" }
+        default: { $ref: "#/components/responses/Error" }
+  /routes/{host}/suspension:
+    get:
+      tags: [routes]
+      operationId: getRouteSuspension
+      summary: Get the suspension of a host
+      description: Queries all proxies. A change is complete when `pendingNodes` is empty.
+      parameters:
+        - name: host
+          in: path
+          required: true
+          description: The host name of a route.
+          schema: { type: string }
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The current state.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/SuspensionView" }
+        default: { $ref: "#/components/responses/Error" }
   /routes/{host}/renew:
     post:
       tags: [routes]
@@ -3406,6 +3468,19 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/RecentRequestsView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/suspensions:
+    get:
+      tags: [routes]
+      operationId: getLocalSuspensions
+      summary: Get the suspensions that this node's proxy enforces
+      description: Also available on workers.
+      responses:
+        "200":
+          description: The current state.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NodeSuspensionsView" }
         default: { $ref: "#/components/responses/Error" }
   /node/route-traffic:
     get:
@@ -7510,6 +7585,46 @@ components:
           type: array
           items: { type: string }
           description: The IDs of the run's tasks, oldest first.
+    SuspendRouteRequest:
+      type: object
+      description: A request to suspend a host, or to replace the exceptions of its suspension.
+      properties:
+        allow:
+          type: array
+          items: { type: string }
+          description: The IP addresses and CIDR ranges of the clients that still reach the tasks.
+    SuspensionView:
+      type: object
+      description: Whether a host is suspended, and which proxies do not follow that yet.
+      required: [suspended, allow, pendingNodes, downNodes]
+      properties:
+        suspended:
+          type: boolean
+          description: Whether the host is suspended.
+        allow:
+          type: array
+          items: { type: string }
+          description: The IP addresses and CIDR ranges of the clients that still reach the tasks.
+        pendingNodes:
+          type: array
+          items: { type: string }
+          description: The names of the nodes whose proxy has not confirmed this state.
+        downNodes:
+          type: array
+          items: { type: string }
+          description: The names of the nodes that had a proxy when they went down.
+    NodeSuspensionsView:
+      type: object
+      description: The suspensions that a node's proxy enforces.
+      required: [known, versions]
+      properties:
+        known:
+          type: boolean
+          description: False if the node cannot verify the configuration of all proxy processes.
+        versions:
+          type: object
+          additionalProperties: { type: integer, format: int64 }
+          description: The version of each host's suspension, or 0 while earlier requests are in progress.
     RouteView:
       type: object
       description: A route and its status.
@@ -7547,7 +7662,7 @@ components:
           description: The time at which the certificate expires, or null if there is none.
         state:
           type: string
-          enum: [ready, pending, degraded, failed]
+          enum: [ready, pending, degraded, failed, suspended]
           description: >-
             `pending` while the route is being set up, and `degraded` if it serves requests but needs attention.
         reason:

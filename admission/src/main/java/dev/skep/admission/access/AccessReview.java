@@ -22,8 +22,10 @@ import dev.skep.api.model.Payload;
 import dev.skep.api.model.Quota;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
@@ -159,6 +161,16 @@ public final class AccessReview {
     }
   }
 
+  /** Checks that the requester manages all routes of a host, or its suspension if it has none. */
+  public static void checkHost(ClusterState state, Access access, String host) {
+    List<ServiceRoute> routes = state.routes(host);
+    routes.forEach(route -> checkObject(access, state.service(route.service()).orElseThrow()));
+    state
+        .suspension(host)
+        .filter(_ -> routes.isEmpty())
+        .ifPresent(it -> checkLabels(access, it.kind(), host, it.meta().labels()));
+  }
+
   /** Checks that manifests declare only the requester's stacks, before their content is stored. */
   public static void checkDeclared(ClusterState state, Access access, DesiredObjects desired) {
     if (access.isAdmin()) {
@@ -261,6 +273,7 @@ public final class AccessReview {
   private void check(Mutation mutation) {
     switch (mutation) {
       case Mutation.Put(ApplySet set) -> checkMembers(set.id(), set.members());
+      case Mutation.Put(RouteSuspension suspension) -> checkObject(suspension);
       case Mutation.Put(Resource resource) ->
           attributeTo(resource.kind(), resource.meta().name(), () -> checkPut(resource));
       case Mutation.Delete(Kind kind, Id id) when kind == Kind.SET -> checkMembers(id, List.of());
@@ -276,7 +289,11 @@ public final class AccessReview {
   }
 
   private void checkObject(Resource resource) {
-    checkObject(access, resource);
+    if (resource instanceof RouteSuspension suspension) {
+      checkHost(state, access, suspension.host());
+    } else {
+      checkObject(access, resource);
+    }
   }
 
   /** An apply set can be shared, so only the members that are added or removed are checked. */

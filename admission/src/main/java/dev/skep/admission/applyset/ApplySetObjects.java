@@ -26,6 +26,7 @@ import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.json.JsonWriter;
@@ -122,14 +123,22 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     if (desired.spec().persistConfig() && state.cluster().map(Cluster::unlockKey).isPresent()) {
       throw Rejection.failedPrecondition(Ingress.AUTOLOCK_CONFLICT);
     }
+    boolean startsProxy = state.featureLevel() >= FeatureLevel.MAINTENANCE_PAGES;
     if (ObjectLookup.findByName(state, Kind.INGRESS, Ingress.NAME).orElse(null)
         instanceof Ingress before) {
-      Ingress after = new Ingress(before.meta().withLabels(desired.labels()), desired.spec());
+      Ingress after =
+          new Ingress(
+              before.meta().withLabels(desired.labels()),
+              desired.spec(),
+              desired.spec().equals(before.spec()) ? before.startsProxy() : startsProxy);
       members.claim(after);
       tx.updateIfChanged(before, after);
     } else {
       Ingress created =
-          new Ingress(tx.newMetadata(Kind.INGRESS, Ingress.NAME, desired.labels()), desired.spec());
+          new Ingress(
+              tx.newMetadata(Kind.INGRESS, Ingress.NAME, desired.labels()),
+              desired.spec(),
+              startsProxy);
       members.claim(created);
       tx.create(created, FieldDiff.created(created));
     }

@@ -142,7 +142,7 @@ final class ComposeFields {
             put(path + key, value.toString());
           }
         });
-    ComposeRoutes.secrets(route)
+    ComposeRoutes.files(route)
         .forEach((key, file) -> put(path + key + ".content", ComposeValues.digest(file.digest())));
   }
 

@@ -49,6 +49,7 @@ public final class PayloadUpdate {
         tx,
         List.of(after),
         service -> access.manages(Stack.nameIn(service.meta().labels())));
+    MaintenancePages.check(state, tx);
     BackupPasswords.warnIfLost(state, tx);
     IpCapacityCheck.check(state, tx);
     return tx.build();

@@ -50,13 +50,14 @@ public final class RouteAdmission {
    */
   public static void check(ClusterState state, TransactionBuilder tx) {
     new RouteAdmission(state, tx).check();
+    MaintenancePages.check(state, tx);
   }
 
   /** Rejects a request to remove the proxy service. */
   static void checkRemoval(Service service) {
     if (ProxyService.isProxy(service.meta().name())) {
       throw Rejection.failedPrecondition(
-          "service %s serves the cluster's routes; skep removes it with the last route"
+          "service %s serves the cluster's routes; skep removes it with the last route, unless an Ingress exists"
               .formatted(ProxyService.NAME),
           "To list the routes, run 'skep route ls'.");
     }
@@ -79,8 +80,10 @@ public final class RouteAdmission {
     if (!ingress.equals(state.ingress()) || written.stream().anyMatch(this::changesRoutes)) {
       warnAboutAbsentProxies();
     }
+    boolean startsProxy = tx.written(Ingress.class).anyMatch(Ingress::startsProxy);
     boolean relevant =
         changesPorts
+            || startsProxy
             || written.stream()
                 .map(ServiceRevision::spec)
                 .anyMatch(spec -> !spec.routes().isEmpty() || findPort(spec, ports).isPresent());
@@ -95,7 +98,12 @@ public final class RouteAdmission {
     if (!routes.isEmpty()) {
       checkRoutes(written, routes);
       checkHosts(written, routes);
-      after.values().forEach(spec -> checkPorts(spec, ports));
+      after.values().forEach(spec -> checkPorts(spec, ports, "the cluster's routes"));
+    } else if (startsProxy || state.proxyDependents().anyMatch(it -> !tx.deletes(it))) {
+      after
+          .values()
+          .forEach(
+              spec -> checkPorts(spec, ports, "as long as an Ingress or a suspended host exists"));
     }
   }
 
@@ -259,14 +267,14 @@ public final class RouteAdmission {
             : "");
   }
 
-  private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {
+  private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts, String purpose) {
     Optional<String> conflict =
         findPort(spec, proxyPorts)
             .map(port ->
-                ("service %s publishes port %s, which the proxy needs for the cluster's routes;"
+                ("service %s publishes port %s, which the proxy needs for %s;"
                         + " replace that port with a route, or move the proxy with 'httpPort' and"
                         + " 'httpsPort' in a manifest of kind Ingress")
-                    .formatted(spec.name(), port));
+                    .formatted(spec.name(), port, purpose));
     if (tx.written(Kind.SERVICE, spec.name()).isPresent()) {
       attributeTo(Kind.SERVICE, spec.name(), () -> Rejection.check(conflict));
     } else {

@@ -32,6 +32,7 @@ public record ServiceReferences(
       }
     }
     return spec.withTask(spec.task().withContainer(resolved))
-        .mapRouteSecrets(secret -> secrets.resolve(List.of(secret)).getFirst());
+        .mapRouteSecrets(secret -> secrets.resolve(List.of(secret)).getFirst())
+        .mapPages(page -> configs.resolve(List.of(page)).getFirst());
   }
 }

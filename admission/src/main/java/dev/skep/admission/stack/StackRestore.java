@@ -59,7 +59,8 @@ record StackRestore(ClusterState state, TransactionBuilder tx, RemovedStack copy
                         .secrets(withoutDeletedVersions(Kind.SECRET, container.secrets()))
                         .configs(withoutDeletedVersions(Kind.CONFIG, container.configs()))
                         .build()))
-        .mapRouteSecrets(file -> withoutDeletedVersions(Kind.SECRET, List.of(file)).getFirst());
+        .mapRouteSecrets(file -> withoutDeletedVersions(Kind.SECRET, List.of(file)).getFirst())
+        .mapPages(file -> withoutDeletedVersions(Kind.CONFIG, List.of(file)).getFirst());
   }
 
   private List<FileReference> withoutDeletedVersions(Kind kind, List<FileReference> files) {

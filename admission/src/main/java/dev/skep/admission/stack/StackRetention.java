@@ -5,8 +5,6 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeRisk;
-import dev.skep.api.model.ContainerSpec;
-import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.RemovedStack;
@@ -135,11 +133,9 @@ final class StackRetention {
       Stream<Resource> payloads, Set<Id> pruned, List<ServiceSpec> specs) {
     Map<Id, Set<String>> used = new HashMap<>();
     for (ServiceSpec spec : specs) {
-      ContainerSpec container = spec.task().container();
-      for (List<FileReference> files : List.of(spec.secrets(), container.configs())) {
-        files.forEach(
-            file -> used.computeIfAbsent(file.object(), _ -> new HashSet<>()).add(file.digest()));
-      }
+      spec.files()
+          .forEach(
+              file -> used.computeIfAbsent(file.object(), _ -> new HashSet<>()).add(file.digest()));
     }
     return payloads
         .map(Payload.class::cast)

@@ -106,4 +106,23 @@ class ApplySetIngressTest {
       assertThat(fixture.rejection(change).message()).contains("publishes port 443");
     }
   }
+
+  @Test
+  void onlyAChangedIngressClaimsThePortsAfterAnUpgrade() {
+    fixture.request(apply("edge", Ingress.Spec.DEFAULTS));
+    PublishedPort https = new PublishedPort(Protocol.TCP, 443, 443, PublishedPort.PublishMode.HOST);
+    fixture.apply(AdmissionFixture.services(AdmissionFixture.inStack("legacy", 1, https)));
+    fixture.and(List.of(new Mutation.RaiseFeatureLevel(2)));
+
+    fixture.request(apply("edge", Ingress.Spec.DEFAULTS));
+    assertThat(fixture.state().needsProxy()).isFalse();
+    assertThat(
+            fixture.rejection(apply("edge", Ingress.Spec.DEFAULTS.withAccessLog(true))).message())
+        .contains("publishes port 443", "as long as an Ingress");
+
+    fixture.request(apply("edge", MOVED));
+    assertThat(fixture.state().needsProxy()).isTrue();
+    fixture.request(DELETE);
+    assertThat(fixture.state().needsProxy()).isFalse();
+  }
 }

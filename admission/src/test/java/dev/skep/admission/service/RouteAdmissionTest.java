@@ -246,4 +246,27 @@ class RouteAdmissionTest {
         .asString()
         .contains("from the route *.example.com of stack other");
   }
+
+  @Test
+  void deployerCannotSuspendOrResumeAHostThatAnotherStackShares() {
+    fixture.and(List.of(new Mutation.RaiseFeatureLevel(2)));
+    fixture.apply(services(routed("shop_web", SHOP)));
+    fixture.request(suspend(List.of()));
+    fixture.request(createInOtherStack(routed("other_web", SHOP.withPath("/api"))));
+    Operation resume =
+        (state, request) ->
+            AccessReview.of(
+                state, deployer(), SuspensionAdmission.resume(state, request, SHOP.host()));
+
+    assertThat(fixture.rejection(suspend(List.of("10.0.0.1"))).message()).contains("stack other");
+    assertThat(fixture.rejection(resume).message()).contains("stack other");
+  }
+
+  private static Operation suspend(List<String> allow) {
+    return (state, request) ->
+        AccessReview.of(
+            state,
+            deployer(),
+            SuspensionAdmission.suspend(state, request, deployer(), SHOP.host(), allow));
+  }
 }

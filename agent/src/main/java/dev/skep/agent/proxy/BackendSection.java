@@ -52,20 +52,28 @@ final class BackendSection {
    * Returns the route's backend section, which can refer to its {@link #userList}.
    *
    * @param mesh the subnets of the ingress network
+   * @param page the path of the response with the route's maintenance page, or empty
    */
-  static String render(ProxyRoute entry, List<Cidr> mesh, ProxyLayout layout) {
+  static String render(ProxyRoute entry, List<Cidr> mesh, ProxyLayout layout, String page) {
     Route route = entry.route();
     String name = BackendName.of(entry).toString();
     String users = users(entry);
-    return "\nbackend %s\n  # %s\n".formatted(name, route.name())
-        + responseHeaders(route)
-        + allowList(route, mesh)
-        + rateLimit(route.rateLimit())
-        + basicAuth(
-            route,
-            users.isEmpty()
-                ? " if TRUE"
-                : " unless { http_auth(" + RenderedConfig.hash(users) + ") }")
+    String access =
+        responseHeaders(route)
+            + allowList(route, mesh)
+            + rateLimit(route.rateLimit())
+            + basicAuth(
+                route,
+                users.isEmpty()
+                    ? " if TRUE"
+                    : " unless { http_auth(" + RenderedConfig.hash(users) + ") }");
+    String suspended =
+        "\nbackend %s\n%s  http-request return status 503 errorfile %s\n"
+            .formatted(pageBackend(BackendName.of(entry)), access, page);
+    return (page.isEmpty() ? "" : suspended)
+        + "\nbackend %s\n  # %s\n".formatted(name, route.name())
+        + (page.isEmpty() ? "" : "  errorfile 503 " + page + "\n")
+        + access
         + (route.forwards() ? BackendCounters.rules(timeout(route)) : "")
         + (entry.checksUpdates() && route.forwards() ? BrokenRequests.RULES : "")
         + stripPrefix(route)
@@ -75,6 +83,11 @@ final class BackendSection {
                 + (route.compress() ? COMPRESSION : "")
                 + sticky(route)
             : "  http-request redirect prefix " + route.redirect() + " code 308\n");
+  }
+
+  /** Returns the backend for a route's page during a suspension. Its responses are not counted. */
+  static String pageBackend(BackendName route) {
+    return route + "_page";
   }
 
   /** Returns how long a task may send nothing during a request. */

@@ -10,12 +10,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The desired state of the node's proxy. Its parts arrive separately, and are empty until then.
  *
- * @param certificates the PEM files of the configuration, by digest
+ * @param certificates the PEM files and maintenance pages of the configuration, by digest
  * @param tasks the proxy tasks that should run
  * @param ingress the ingress network
  * @param revision the revision of the node's networks
@@ -34,11 +33,7 @@ record DesiredProxy(
   DesiredProxy withUpdate(ProxyUpdate update) {
     Map<String, Bytes> all = new HashMap<>(certificates);
     update.certificates().forEach(pem -> all.put(pem.digest(), pem.content()));
-    all.keySet()
-        .retainAll(
-            update.config().hosts().stream()
-                .map(ProxyConfig.VirtualHost::certificate)
-                .collect(Collectors.toSet()));
+    all.keySet().retainAll(update.config().fileDigests());
     return new DesiredProxy(
         Optional.of(update.config()), Map.copyOf(all), tasks, ingress, revision);
   }

@@ -4,6 +4,7 @@ import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
+import dev.skep.api.validation.rules.RouteRules;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -15,7 +16,7 @@ import java.util.stream.Collectors;
 
 /**
  * Renders the listeners and the rules that apply to every request. The number of rules does not
- * depend on the number of routes.
+ * depend on the number of routes, but only on the suspensions that have exceptions.
  *
  * @param clientTimeouts the path of the map from backend to a longer timeout than {@link
  *     #CLIENT_TIMEOUT} in milliseconds, or empty if no route has one
@@ -24,6 +25,8 @@ import java.util.stream.Collectors;
  * @param routes the path of the map from host and path prefix to backend
  * @param restrictions the path of the map from lowercase host and path prefix to the backend of a
  *     restricted route or {@link #UNRESTRICTED}, or empty if no path is restricted
+ * @param suspensions the path of the map from suspended host to the version of its suspension
+ * @param pages the path of the map from backend to the backend of its maintenance page
  */
 record FrontendSection(
     ProxyConfig config,
@@ -33,7 +36,9 @@ record FrontendSection(
     String certificates,
     String hosts,
     String routes,
-    String restrictions) {
+    String restrictions,
+    String suspensions,
+    String pages) {
 
   /** The value in {@link #restrictions} of a route whose path must match exactly. */
   static final String UNRESTRICTED = "-";
@@ -238,7 +243,32 @@ record FrontendSection(
                 ? ""
                 : "  http-request set-timeout client %1$s if { %1$s -m found }\n"
                     .formatted(timeout),
-            restrictions.isEmpty() ? "" : restrictedRoute());
+            suspension(backend) + (restrictions.isEmpty() ? "" : restrictedRoute()));
+  }
+
+  /** An exception applies to one version, so that {@link SuspensionSync} can revoke it. */
+  private String suspension(String backend) {
+    StringBuilder exceptions = new StringBuilder();
+    for (ProxyConfig.VirtualHost host : config.hosts()) {
+      ProxyConfig.Suspension suspension = host.suspension();
+      if (suspension != null && !suspension.allow().isEmpty() && RouteRules.isHost(host.name())) {
+        AddressAcl exempt =
+            new AddressAcl(
+                "exempt_" + RenderedConfig.hash(host.name()), suspension.allow(), mesh());
+        exceptions
+            .append(exempt.declare("var(txn.client)"))
+            .append(
+                "  http-request unset-var(txn.suspension) if { var(txn.suspension) -m str %s } { var(txn.vhost) -m str %s } %s\n"
+                    .formatted(suspension.version(), host.name(), exempt.condition()));
+      }
+    }
+    return """
+      acl suspended var(txn.suspension) -m found
+      http-request set-var(txn.suspension) var(txn.vhost),map_str(%1$s)
+    %2$s  use_backend %%[%3$s] if suspended { %3$s -m found }
+      use_backend suspended if suspended
+    """
+        .formatted(suspensions, exceptions, "%s,map_str(%s)".formatted(backend, pages));
   }
 
   private String restrictedRoute() {

@@ -28,7 +28,8 @@ final class ProxyDirectory {
   /** The name under which a main file is checked before it replaces the current one. */
   static final String CANDIDATE_FILE = "candidate.cfg";
 
-  private static final Pattern REFERENCE = Pattern.compile("/([0-9a-f]{64}\\.(?:map|list|pem))");
+  private static final Pattern REFERENCE =
+      Pattern.compile("/([0-9a-f]{64}\\.(?:map|list|pem|http|hosts))");
 
   private final ProxyHost host;
   private final Path root;

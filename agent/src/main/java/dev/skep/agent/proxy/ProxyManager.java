@@ -10,6 +10,7 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
+import dev.skep.api.wire.rest.NodeSuspensionsView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -265,6 +266,7 @@ public final class ProxyManager implements AutoCloseable {
       if (result.drained()) {
         confirm(target.revision());
       }
+      watched |= enforceSuspensions(target, result);
       publish(result.ready(), result.problem().or(() -> cacheProblem));
       if (limitRevision(target.revision()) < target.revision()) {
         return DRAIN_INTERVAL;
@@ -285,6 +287,17 @@ public final class ProxyManager implements AutoCloseable {
       return IDLE_INTERVAL;
     }
     return UNSETTLED_INTERVAL;
+  }
+
+  /** Returns whether another pass is due soon. */
+  private boolean enforceSuspensions(DesiredProxy target, PassResult result) throws IOException {
+    if (target.config().isEmpty()) {
+      return false;
+    }
+    NodeSuspensionsView report = reconciler.enforce(SuspensionSync.of(target.config().get()));
+    // A proxy that has not loaded the configuration would forget a suspension when it restarts.
+    meter.setSuspensions(result.problem().isEmpty() ? report : NodeSuspensionsView.UNKNOWN);
+    return !report.known() || report.versions().containsValue(NodeSuspensionsView.DRAINING);
   }
 
   private Optional<RenderedConfig> render(DesiredProxy target) {

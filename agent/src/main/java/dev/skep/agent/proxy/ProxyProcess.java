@@ -4,7 +4,10 @@ import dev.skep.agent.proxy.MasterSocket.WorkerProcess;
 import dev.skep.api.Id;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -23,6 +26,8 @@ final class ProxyProcess {
   private final MasterSocket socket;
   private final String overridesMap;
   private final TrafficMeter meter;
+  private final Map<WorkerProcess, SuspensionSync> enforced = new HashMap<>();
+  private final Map<String, Long> drainingSinceNanos = new HashMap<>();
   private String failedVersion = "";
   private long failedAtNanos;
 
@@ -60,6 +65,35 @@ final class ProxyProcess {
       }
     }
     return drained;
+  }
+
+  /**
+   * Applies the suspensions to all worker processes, and returns the hosts that still have requests
+   * from before their suspension.
+   */
+  Set<String> enforce(SuspensionSync suspensions) throws IOException {
+    List<WorkerProcess> workers = socket.workers();
+    enforced
+        .entrySet()
+        .removeIf(it -> !workers.contains(it.getKey()) || !it.getValue().equals(suspensions));
+    Set<String> draining = new HashSet<>();
+    for (WorkerProcess worker : workers) {
+      if (!enforced.containsKey(worker)) {
+        Set<String> hosts = suspensions.apply(socket, worker, this::isOverdue);
+        draining.addAll(hosts);
+        if (hosts.isEmpty()) {
+          enforced.put(worker, suspensions);
+        }
+      }
+    }
+    drainingSinceNanos.keySet().retainAll(draining);
+    return draining;
+  }
+
+  private boolean isOverdue(String host) {
+    long now = System.nanoTime();
+    return now - drainingSinceNanos.computeIfAbsent(host, _ -> now)
+        >= SuspensionSync.GRACE_PERIOD.toNanos();
   }
 
   /** Returns the worker process's state after the update. */

@@ -5,6 +5,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.wire.rest.NodeSuspensionsView;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -16,12 +17,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Brings the proxy's files and processes in sync with the desired state. Each pass reads the
  * current state again. Not thread-safe.
  */
 final class ProxyReconciler {
+  private static final Logger LOG = LoggerFactory.getLogger(ProxyReconciler.class);
+
   /**
    * How long unreferenced files are kept after a change, because a starting container may still be
    * loading the previous configuration.
@@ -123,6 +128,26 @@ final class ProxyReconciler {
       }
     }
     return drained;
+  }
+
+  /** Applies the suspensions to all processes, including those of a proxy that is being stopped. */
+  NodeSuspensionsView enforce(SuspensionSync suspensions) throws IOException {
+    Map<String, Long> versions = new HashMap<>(suspensions.versions());
+    boolean known = true;
+    for (Id task : directory.tasks()) {
+      try {
+        if (process(task).hasStarted()) {
+          process(task)
+              .enforce(suspensions)
+              .forEach(host -> versions.put(host, NodeSuspensionsView.DRAINING));
+        }
+      } catch (IOException e) {
+        // A process can exit at any time. One that refuses connections has already exited.
+        LOG.debug("cannot apply the suspensions to proxy task {}", task, e);
+        known &= e instanceof ConnectException;
+      }
+    }
+    return new NodeSuspensionsView(known, versions);
   }
 
   /** Returns the draining tasks whose timeout has not expired. */

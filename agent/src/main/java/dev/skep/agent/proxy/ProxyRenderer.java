@@ -9,13 +9,16 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
 import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
+import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -70,8 +73,23 @@ final class ProxyRenderer {
         http-error status 503 content-type text/plain string "503 no task accepts connections\\n"
         http-error status 504 content-type text/plain string "504 the task did not respond in time\\n"
 
+      backend suspended
+        http-request return status 503 content-type text/plain string "503 down for maintenance\\n" \
+      hdr Cache-Control no-store hdr Retry-After 60
+
       backend not_found
         http-request return status 404 content-type text/plain string "404 route not found\\n"
+      """;
+
+  /** The length keeps HAProxy from interpreting any part of a page. */
+  private static final String PAGE_HEADERS =
+      """
+      HTTP/1.1 503 Service Unavailable\r
+      Content-Type: text/html; charset=utf-8\r
+      Cache-Control: no-store\r
+      Retry-After: 60\r
+      Content-Length: %s\r
+      \r
       """;
 
   private final ProxyLayout layout;
@@ -84,7 +102,7 @@ final class ProxyRenderer {
   /**
    * Returns the configuration without servers, which {@link ServerSync#withServers} adds.
    *
-   * @param certificates the PEM files by digest
+   * @param certificates the PEM files and maintenance pages by digest
    */
   static RenderedConfig render(
       ProxyConfig config, Map<String, Bytes> certificates, Overlay ingress, ProxyLayout layout) {
@@ -100,6 +118,10 @@ final class ProxyRenderer {
     List<String> clientTimeouts = routes.stream().flatMap(ProxyRenderer::timeoutLine).toList();
     List<String> restrictions =
         hosts.stream().flatMap(ProxyRenderer::restrictionLines).sorted(longestFirst()).toList();
+    Map<BackendName, String> pages = new LinkedHashMap<>();
+    routes.forEach(entry ->
+        addPage(entry.route(), certificates)
+            .ifPresent(path -> pages.put(BackendName.of(entry), path)));
     FrontendSection frontend =
         new FrontendSection(
             config,
@@ -111,7 +133,15 @@ final class ProxyRenderer {
                 hosts.stream().flatMap(host -> certificateLine(host, hosts, certificates))),
             addFile(".map", hosts.stream().map(host -> host.name() + " " + host.issuer().name())),
             addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())),
-            restrictions.isEmpty() ? "" : addFile(".map", restrictions.stream()));
+            restrictions.isEmpty() ? "" : addFile(".map", restrictions.stream()),
+            addFile(
+                SuspensionSync.EXTENSION,
+                SuspensionSync.of(config).versions().entrySet().stream()
+                    .map(it -> it.getKey() + " " + it.getValue())),
+            addFile(
+                ".map",
+                pages.keySet().stream()
+                    .map(name -> name + " " + BackendSection.pageBackend(name))));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
     StringBuilder body =
         new StringBuilder(GLOBAL).append(BackendCounters.TABLES).append(frontend.render());
@@ -124,7 +154,10 @@ final class ProxyRenderer {
           .append("  peer local abns@skep-proxy%s\n".formatted(layout.bindAddress()));
     }
     routes.stream().map(BackendSection::userList).distinct().forEach(body::append);
-    routes.forEach(route -> body.append(BackendSection.render(route, mesh, layout)));
+    routes.forEach(route ->
+        body.append(
+            BackendSection.render(
+                route, mesh, layout, pages.getOrDefault(BackendName.of(route), ""))));
     String version = RenderedConfig.hash(body.toString());
     return new RenderedConfig("global\n  description " + version + "\n" + body, files);
   }
@@ -210,6 +243,25 @@ final class ProxyRenderer {
     return filters.length() <= MAX_FILTERS_LENGTH
         ? filters
         : filters.substring(0, filters.lastIndexOf(' ', MAX_FILTERS_LENGTH));
+  }
+
+  /** Adds the response with a route's page, and returns its path. HAProxy loads each path once. */
+  private Optional<String> addPage(Route route, Map<String, Bytes> contents) {
+    String digest = route.maintenancePage() == null ? "" : route.maintenancePage().digest();
+    Bytes page = contents.get(digest);
+    if (page == null || page.length() == 0 || page.length() > Route.MAX_PAGE_BYTES) {
+      return Optional.empty();
+    }
+    String name = RenderedConfig.hash(PAGE_HEADERS + digest) + ".http";
+    files.computeIfAbsent(
+        name,
+        _ -> {
+          ByteArrayOutputStream response = new ByteArrayOutputStream();
+          response.writeBytes(Bytes.utf8(PAGE_HEADERS.formatted(page.length())).toArray());
+          response.writeBytes(page.toArray());
+          return Bytes.of(response.toByteArray());
+        });
+    return Optional.of(layout.path(name));
   }
 
   /** Adds a file that is named after its content, and returns its path. */

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.api.wire.rest.NodeSuspensionsView;
 import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import java.time.Duration;
@@ -11,12 +12,14 @@ import java.util.List;
  * @param reloads the number of reloads that this agent process has performed
  * @param updates the responses of the services whose update compares error rates
  * @param recent the responses of the last minutes
+ * @param suspensions the hosts whose requests the proxy does not forward
  */
 public record ProxyTraffic(
     List<RouteTraffic> routes,
     long reloads,
     List<UpdateCountsView.Update> updates,
-    RecentRequestsView recent) {
+    RecentRequestsView recent,
+    NodeSuspensionsView suspensions) {
   public ProxyTraffic {
     updates = List.copyOf(updates);
     routes = List.copyOf(routes);
@@ -25,7 +28,7 @@ public record ProxyTraffic(
   /** Creates traffic that has no recent requests. */
   public ProxyTraffic(
       List<RouteTraffic> routes, long reloads, List<UpdateCountsView.Update> updates) {
-    this(routes, reloads, updates, RecentRequestsView.NONE);
+    this(routes, reloads, updates, RecentRequestsView.NONE, NodeSuspensionsView.UNKNOWN);
   }
 
   /**

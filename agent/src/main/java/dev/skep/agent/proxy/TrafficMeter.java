@@ -1,15 +1,18 @@
 package dev.skep.agent.proxy;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Route;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import dev.skep.api.wire.rest.NodeSuspensionsView;
 import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,6 +34,8 @@ final class TrafficMeter {
   private final UpdateMeter updates = new UpdateMeter();
   private Map<String, ProxyRoute> routes = Map.of();
   private long reloads;
+  private Set<String> suspendedHosts = Set.of();
+  private NodeSuspensionsView suspensions = NodeSuspensionsView.UNKNOWN;
   private final RecentRequests recent = new RecentRequests(() -> System.nanoTime() / 1_000_000);
   private Set<Id> servingTasks = Set.of();
   private long watchedUntilNanos = System.nanoTime();
@@ -45,8 +50,20 @@ final class TrafficMeter {
                     entry -> BackendName.routeKey(entry.route()), entry -> entry, (a, _) -> a));
     totals.keySet().retainAll(routes.keySet());
     responseTimes.keySet().retainAll(routes.keySet());
+    Set<String> resumed = new HashSet<>(suspendedHosts);
+    suspendedHosts = SuspensionSync.of(config).versions().keySet();
+    resumed.removeAll(suspendedHosts);
+    // The errors of the allowed clients during maintenance must not degrade a resumed route.
     recent.retain(
-        routes.values().stream().map(it -> it.route().name()).collect(Collectors.toSet()));
+        routes.values().stream()
+            .map(ProxyRoute::route)
+            .filter(route -> !resumed.contains(route.host()))
+            .map(Route::name)
+            .collect(Collectors.toSet()));
+  }
+
+  synchronized void setSuspensions(NodeSuspensionsView enforced) {
+    suspensions = enforced;
   }
 
   /**
@@ -163,7 +180,7 @@ final class TrafficMeter {
       all.clear();
     }
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
-    return new ProxyTraffic(all, reloads, updateCounts(), recentRequests());
+    return new ProxyTraffic(all, reloads, updateCounts(), recentRequests(), suspensions);
   }
 
   private RecentRequestsView recentRequests() {

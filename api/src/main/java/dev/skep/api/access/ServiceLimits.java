@@ -32,7 +32,7 @@ public record ServiceLimits(ClusterState state, Access access, Map<Id, Resource>
     ContainerSpec container = spec.task().container();
     addNetworks(spec, required);
     addFiles(Kind.SECRET, spec.secrets(), required);
-    addFiles(Kind.CONFIG, container.configs(), required);
+    addFiles(Kind.CONFIG, spec.configs(), required);
     for (Mount mount : container.mounts()) {
       if (mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty()) {
         addVolume(spec, mount, required);

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.util.Collection;
@@ -12,9 +13,12 @@ import org.jspecify.annotations.Nullable;
  * uses {@link Spec#DEFAULTS} without it.
  *
  * @param meta the metadata, whose name is always {@link #NAME}
+ * @param startsProxy whether the proxy is created even without a route. It is false until the
+ *     manifest is created or changed at feature level 2, so that an upgrade opens no port.
  */
 @Withers
-public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuilder.With {
+public record Ingress(Metadata meta, Spec spec, @SinceLevel(2) boolean startsProxy)
+    implements Resource, IngressBuilder.With {
 
   /** The only valid name. */
   public static final String NAME = "default";
@@ -23,6 +27,11 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
   public static final String AUTOLOCK_CONFLICT =
       "autolock cannot be combined with 'persistConfig' in the Ingress, which stores TLS keys"
           + " unencrypted on the nodes; turn one of them off first";
+
+  /** Creates settings that keep an existing proxy, but do not start one. */
+  public Ingress(Metadata meta, Spec spec) {
+    this(meta, spec, false);
+  }
 
   /**
    * The proxy's settings.

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The system service that runs HAProxy while the cluster has routes. The leader derives its spec
- * from the {@link Ingress}, and each agent supplies its configuration.
+ * The system service that runs HAProxy while the cluster has a route, an Ingress, or a suspended
+ * host. The leader derives its spec from the {@link Ingress}, and each agent supplies its
+ * configuration.
  */
 public final class ProxyService {
 

@@ -859,6 +859,12 @@ public enum ReasonCode {
           + "{service}'",
       safe("skep service promote {service}", "Continue the update"),
       safe("skep service rollback {service}", "Abort the update")),
+  CANARY_AWAITS_REQUESTS(
+      "A suspended host keeps requests from the canary. Its duration starts again when the host is resumed.",
+      "service, host",
+      "the canary has too few requests while host {host} is suspended; run 'skep route resume {host}' or 'skep service promote {service}'",
+      safe("skep route resume {host}", "Let the canary receive requests"),
+      safe("skep service promote {service}", "Continue the update without them")),
   ERROR_RATE_PENDING(
       "The update continues when the proxies have reported their counts.",
       "",

@@ -35,6 +35,7 @@ import java.util.Set;
   @Type(value = DecryptionKey.class, name = "decryption-key"),
   @Type(value = Ingress.class, name = "ingress"),
   @Type(value = RouteCertificate.class, name = "certificate"),
+  @Type(value = RouteSuspension.class, name = "route-suspension"),
   @Type(value = AcmeAccount.class, name = "acme-account"),
   @Type(value = ScheduledBackup.class, name = "backup"),
   @Type(value = VolumeCleanup.class, name = "volume-cleanup"),
@@ -60,6 +61,7 @@ public sealed interface Resource
         DecryptionKey,
         Ingress,
         RouteCertificate,
+        RouteSuspension,
         AcmeAccount,
         ScheduledBackup,
         VolumeCleanup,
@@ -99,6 +101,7 @@ public sealed interface Resource
       case DecryptionKey ignored -> Kind.DECRYPTION_KEY;
       case Ingress ignored -> Kind.INGRESS;
       case RouteCertificate ignored -> Kind.CERTIFICATE;
+      case RouteSuspension ignored -> Kind.ROUTE_SUSPENSION;
       case AcmeAccount ignored -> Kind.ACME_ACCOUNT;
       case ScheduledBackup ignored -> Kind.BACKUP;
       case VolumeCleanup ignored -> Kind.VOLUME_CLEANUP;
@@ -142,6 +145,7 @@ public sealed interface Resource
       case DecryptionKey key -> key.withMeta(newMeta);
       case Ingress ingress -> ingress.withMeta(newMeta);
       case RouteCertificate certificate -> certificate.withMeta(newMeta);
+      case RouteSuspension suspension -> suspension.withMeta(newMeta);
       case AcmeAccount account -> account.withMeta(newMeta);
       case ScheduledBackup backup -> backup.withMeta(newMeta);
       case VolumeCleanup cleanup -> cleanup.withMeta(newMeta);

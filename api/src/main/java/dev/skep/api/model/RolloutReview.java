@@ -43,6 +43,11 @@ public record RolloutReview(boolean promoted, @Nullable Reason errorRate, @Nulla
         .flatMap(it -> it.find(ReasonCode.ERROR_RATE_ELEVATED));
   }
 
+  /** Returns why a canary lasts longer because of a suspension, if it does. */
+  public Optional<Reason> postponement() {
+    return result(ReasonCode.CANARY_AWAITS_REQUESTS, ReasonCode.CANARY_SERVING);
+  }
+
   /** Returns the comparison that the update has requested, or empty if there is none yet. */
   public Optional<Reason> answerTo(UpdateStatus update) {
     return Optional.ofNullable(errorRate)
@@ -54,7 +59,8 @@ public record RolloutReview(boolean promoted, @Nullable Reason errorRate, @Nulla
    * not an answer, so a leader of an earlier release does not take it for one either.
    */
   public RolloutReview withResult(Reason result, UpdateStatus update) {
-    boolean elevated = withErrorRate(result).elevated().isPresent();
-    return new RolloutReview(promoted, result, elevated ? null : update.checkRequestedAt());
+    RolloutReview next = withErrorRate(result);
+    boolean open = next.elevated().isPresent() || next.postponement().isPresent();
+    return new RolloutReview(promoted, result, open ? null : update.checkRequestedAt());
   }
 }

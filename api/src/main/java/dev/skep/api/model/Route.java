@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.value.Immutable;
@@ -41,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  *     removes the header.
  * @param compress whether the proxy compresses text responses
  * @param rateLimit the limit on the requests of each client address, or null if there is none
+ * @param maintenancePage the config with the HTML page for the times when no task is ready or the
+ *     host is suspended, or null for a plain message
  */
 @Withers
 public record Route(
@@ -62,11 +65,18 @@ public record Route(
     boolean hsts,
     Map<String, String> responseHeaders,
     boolean compress,
-    @Nullable RateLimit rateLimit)
+    @Nullable RateLimit rateLimit,
+    @SinceLevel(2) @Nullable FileReference maintenancePage)
     implements RouteBuilder.With {
 
   /** Maximum number of routes in a cluster, which bounds the size of the proxy's configuration. */
   public static final int MAX_PER_CLUSTER = 2_000;
+
+  /** Maximum size of a {@link #maintenancePage}, which must fit in one of the proxy's buffers. */
+  public static final int MAX_PAGE_BYTES = 32 * 1024;
+
+  /** Maximum number of different pages in a cluster. A node receives them in one message. */
+  public static final int MAX_PAGES_PER_CLUSTER = 256;
 
   /** The {@link #port} of a route in a Compose file that names neither a port nor a redirect. */
   public static final int DEFAULT_PORT = 80;
@@ -108,10 +118,11 @@ public record Route(
         false,
         Map.of(),
         false,
+        null,
         null);
   }
 
-  /** Returns an unresolved reference to the secret with the given full name. */
+  /** Returns an unresolved reference to the secret or config with the given full name. */
   public static FileReference secret(String name) {
     return new FileReference(name, null, "", "", "", "", 0, "");
   }

@@ -249,9 +249,20 @@ public record ServiceSpec(
         : Stream.concat(mounted.stream(), routes.stream().flatMap(Route::secrets)).toList();
   }
 
+  /** Returns the configs that the tasks mount, followed by the pages of the routes. */
+  public List<FileReference> configs() {
+    List<FileReference> mounted = task.container().configs();
+    return routes.isEmpty() ? mounted : Stream.concat(mounted.stream(), pages()).toList();
+  }
+
+  /** Returns the maintenance pages of the routes. */
+  public Stream<FileReference> pages() {
+    return routes.stream().flatMap(route -> Stream.ofNullable(route.maintenancePage()));
+  }
+
   /** Returns the references to secrets and configs, including those of the routes. */
   public Stream<FileReference> files() {
-    return Stream.concat(secrets().stream(), task.container().configs().stream());
+    return Stream.concat(secrets().stream(), configs().stream());
   }
 
   /** Returns a copy in which each reference to a secret or config is replaced. */
@@ -262,7 +273,19 @@ public record ServiceSpec(
                 container
                     .withSecrets(container.secrets().stream().map(mapper).toList())
                     .withConfigs(container.configs().stream().map(mapper).toList())))
-        .mapRouteSecrets(mapper);
+        .mapRouteSecrets(mapper)
+        .mapPages(mapper);
+  }
+
+  /** Returns a copy in which each reference of a route to its maintenance page is replaced. */
+  public ServiceSpec mapPages(UnaryOperator<FileReference> mapper) {
+    return withRoutes(
+        routes.stream()
+            .map(route ->
+                route.maintenancePage() == null
+                    ? route
+                    : route.withMaintenancePage(mapper.apply(route.maintenancePage())))
+            .toList());
   }
 
   /** Returns a copy in which each reference of a route to a secret is replaced. */

@@ -13,9 +13,12 @@ import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
@@ -393,6 +396,37 @@ public final class ClusterState {
   /** Returns all routes, sorted by host and then by path. */
   public List<ServiceRoute> routes() {
     return routedHosts().sorted().flatMap(host -> routes(host).stream()).toList();
+  }
+
+  /** Returns the suspensions, sorted by host. A suspension can outlive the routes of its host. */
+  public Stream<RouteSuspension> suspensions() {
+    return findAll(Kind.ROUTE_SUSPENSION, RouteSuspension.class)
+        .sorted(Comparator.comparing(RouteSuspension::host));
+  }
+
+  /** Returns the suspension of an exact or wildcard host. */
+  public Optional<RouteSuspension> suspension(String host) {
+    return idByName(Kind.ROUTE_SUSPENSION, host)
+        .flatMap(id -> find(Kind.ROUTE_SUSPENSION, id, RouteSuspension.class));
+  }
+
+  /** Returns the routes of a service that would forward requests if they were not suspended. */
+  public Stream<Route> suspendedRoutes(ServiceSpec spec) {
+    return spec.routes().stream()
+        .filter(route -> route.forwards() && suspension(route.host()).isPresent());
+  }
+
+  /** Returns the Ingress and the suspensions, if they need the proxy even without a route. */
+  public Stream<Resource> proxyDependents() {
+    boolean exists = idByName(Kind.SERVICE, ProxyService.NAME).isPresent();
+    return Stream.concat(
+        findAll(Kind.INGRESS, Ingress.class).filter(ingress -> exists || ingress.startsProxy()),
+        resources(Kind.ROUTE_SUSPENSION));
+  }
+
+  /** Returns whether the proxy service must exist. */
+  public boolean needsProxy() {
+    return routedHosts().findAny().isPresent() || proxyDependents().findAny().isPresent();
   }
 
   /** Returns the record with one of the {@link CertificateNames}. It can outlive its routes. */

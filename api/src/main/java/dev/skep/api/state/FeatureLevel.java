@@ -21,6 +21,9 @@ public final class FeatureLevel {
   /** The level from which a service records the routes whose requests fail. */
   public static final int ROUTE_FAILURES = 2;
 
+  /** The level from which a host can be suspended, and an Ingress starts the proxy. */
+  public static final int MAINTENANCE_PAGES = 2;
+
   /** The level from which an unsupported engine setting has its own type of condition. */
   public static final int ENGINE_SETTINGS = 2;
 

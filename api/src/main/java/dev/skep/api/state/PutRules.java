@@ -1,7 +1,6 @@
 package dev.skep.api.state;
 
 import dev.skep.api.model.Cluster;
-import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Ingress;
@@ -86,13 +85,12 @@ final class PutRules {
    * references are handled by admission.
    */
   private static @Nullable String checkFileReferences(StateDraft state, ServiceSpec spec) {
-    ContainerSpec container = spec.task().container();
     for (FileReference reference : spec.secrets()) {
       if (isDangling(state, Kind.SECRET, reference)) {
         return "secret not found: " + reference.name();
       }
     }
-    for (FileReference reference : container.configs()) {
+    for (FileReference reference : spec.configs()) {
       if (isDangling(state, Kind.CONFIG, reference)) {
         return "config not found: " + reference.name();
       }

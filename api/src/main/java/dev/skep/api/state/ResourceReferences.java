@@ -128,8 +128,7 @@ public record ResourceReferences(
           task.networks().stream()
               .anyMatch(attachment -> attachment.network().equals(resource.meta().name()));
       case SECRET -> spec.secrets().stream().anyMatch(f -> resource.id().equals(f.object()));
-      case CONFIG ->
-          task.container().configs().stream().anyMatch(f -> resource.id().equals(f.object()));
+      case CONFIG -> spec.configs().stream().anyMatch(f -> resource.id().equals(f.object()));
       default -> false;
     };
   }

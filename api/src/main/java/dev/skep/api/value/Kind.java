@@ -30,7 +30,9 @@ public enum Kind {
   BACKUP,
   VOLUME_CLEANUP,
   @SinceLevel(2)
-  FLOATINGADDRESS;
+  FLOATINGADDRESS,
+  @SinceLevel(2)
+  ROUTE_SUSPENSION;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {
@@ -48,7 +50,8 @@ public enum Kind {
    */
   public static Stream<Kind> withEvents() {
     Set<Kind> internal =
-        Set.of(SERVICE_REVISION, REMOVED_STACK, BLOB, ACME_ACCOUNT, VOLUME_CLEANUP);
+        Set.of(
+            SERVICE_REVISION, REMOVED_STACK, BLOB, ACME_ACCOUNT, VOLUME_CLEANUP, ROUTE_SUSPENSION);
     return Stream.of(values()).filter(kind -> !internal.contains(kind));
   }
 }

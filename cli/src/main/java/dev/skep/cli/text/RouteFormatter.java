@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.rest.RouteView;
 import java.time.Duration;
 import java.time.Instant;
@@ -132,7 +133,10 @@ public final class RouteFormatter {
   }
 
   private static String status(RouteView route) {
-    return route.state() + (route.reason().isEmpty() ? "" : " (" + route.reason() + ")");
+    return route.state()
+        + (route.reason().isEmpty() || route.is(HealthReason.SUSPENDED)
+            ? ""
+            : " (" + route.reason() + ")");
   }
 
   private static String target(RouteView route) {

@@ -35,6 +35,7 @@ public record AutoscaleDecision(
     REPLICAS_PENDING("waiting, because some replicas are not running; check the service's tasks"),
     REPLICAS_NOT_READY(
         "not scaling down, because some replicas are not ready; check the service's tasks"),
+    ROUTE_SUSPENDED("not scaling down, because a route of the service is suspended"),
     AT_MINIMUM("the service has its minimum number of replicas"),
     AT_MAXIMUM("the load requires more replicas than 'max' allows"),
     STABILIZING("waiting until the load has lasted for the stabilization window"),

@@ -62,12 +62,15 @@ public final class AutoscalePlanner {
    *
    * @param spec the current spec of an autoscaled service
    * @param serving the result of {@link #servingTasks}
+   * @param routeSuspended whether a suspension keeps requests from the service, which all return
+   *     when it ends
    * @param previous this leader's previous decision for the service, or null if there is none
    */
   public static AutoscaleDecision plan(
       ServiceSpec spec,
       List<Task> serving,
       ObservedLoad load,
+      boolean routeSuspended,
       @Nullable AutoscaleDecision previous,
       Instant now) {
     Autoscale settings = Objects.requireNonNull(spec.autoscale());
@@ -80,7 +83,7 @@ public final class AutoscalePlanner {
         metrics.stream().mapToLong(metric -> required(metric, current)).max().orElse(current);
     // A task that is not ready receives no requests, so its low usage is not spare capacity.
     boolean unready = serving.stream().anyMatch(task -> task.status().awaitsReadiness());
-    long required = unready ? Math.max(measured, current) : measured;
+    long required = unready || routeSuspended ? Math.max(measured, current) : measured;
     List<Recommendation> history = history(settings, current, previous, now);
     long recommended = settings.clamp(required);
     long lowest = within(history, settings.scaleUpWindow(), now).reduce(recommended, Math::min);
@@ -98,6 +101,8 @@ public final class AutoscalePlanner {
       reason = Reason.STABILIZING;
     } else if (required != current) {
       reason = required > current ? Reason.AT_MAXIMUM : Reason.AT_MINIMUM;
+    } else if (routeSuspended) {
+      reason = Reason.ROUTE_SUSPENDED;
     } else if (unready) {
       reason = Reason.REPLICAS_NOT_READY;
     } else if (metrics.stream().allMatch(LoadMetric::complete)) {

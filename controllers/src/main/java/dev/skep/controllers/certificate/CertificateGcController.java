@@ -2,6 +2,7 @@ package dev.skep.controllers.certificate;
 
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
@@ -47,7 +48,8 @@ public final class CertificateGcController
         change.resource() instanceof Service
             || (change.resource() instanceof RouteCertificate record
                 && mayCauseDeletion(state, record.meta().name()))
-            || change.resource() instanceof Ingress;
+            || change.resource() instanceof Ingress
+            || change.resource() instanceof RouteSuspension;
     return relevant && state.count(Kind.CERTIFICATE) > 0 ? Set.of(Scope.CERTIFICATES) : Set.of();
   }
 
@@ -65,6 +67,8 @@ public final class CertificateGcController
             .map(RouteCertificate.class::cast)
             .filter(record -> CertificateSource.of(state, record.meta().name()).isEmpty())
             .filter(record -> !awaitsReplacement(state, record))
+            // A suspended host is still served after its routes were removed.
+            .filter(record -> state.suspension(record.meta().name()).isEmpty())
             .sorted(Comparator.comparing(RouteCertificate::id))
             .toList();
     return unused.isEmpty() ? Optional.empty() : Optional.of(unused);

@@ -1,7 +1,6 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
 import java.util.stream.Stream;
@@ -16,8 +15,9 @@ record PayloadReference(Id object, String digest) {
 
   /** Returns the secret and config versions that a service revision uses. */
   static Stream<PayloadReference> of(ServiceRevision revision) {
-    ContainerSpec container = revision.spec().task().container();
-    return Stream.concat(revision.spec().secrets().stream(), container.configs().stream())
+    return revision
+        .spec()
+        .files()
         .flatMap(file ->
             Stream.ofNullable(file.object())
                 .map(object -> new PayloadReference(object, file.digest())));

@@ -37,9 +37,16 @@ public final class ProgressDeadline {
   /** The time to pull an image, or to pass the first health check, before a task is rejected. */
   private static final Duration START_STEP = Duration.ofMinutes(10);
 
-  /** The waits for operations that can take hours, and that fail by their own timeouts. */
+  /**
+   * The waits for operations that can take hours, and that fail by their own timeouts or end on
+   * request.
+   */
   private static final List<ReasonCode> SUPERVISED_WAITS =
-      List.of(ReasonCode.VOLUME_MOVING, ReasonCode.VOLUME_BACKING_UP, ReasonCode.NODE_CONNECTING);
+      List.of(
+          ReasonCode.VOLUME_MOVING,
+          ReasonCode.VOLUME_BACKING_UP,
+          ReasonCode.NODE_CONNECTING,
+          ReasonCode.CANARY_AWAITS_REQUESTS);
 
   private final ClusterHealth cluster;
   private final ClusterState state;

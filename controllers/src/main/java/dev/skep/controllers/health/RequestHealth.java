@@ -57,6 +57,13 @@ public record RequestHealth(ClusterState state, Service service) {
         .min(Comparator.comparing(RouteFailure::suspected).thenComparing(RouteFailure::since));
   }
 
+  /** Returns whether the host of the route with the given name is suspended. */
+  public boolean isSuspended(String route) {
+    return state.spec(service.id()).stream()
+        .flatMap(state::suspendedRoutes)
+        .anyMatch(it -> it.name().equals(route));
+  }
+
   private Stream<RouteFailure> failures() {
     if (service.routeFailures().isEmpty()) {
       return Stream.empty();

@@ -83,23 +83,34 @@ public final class RouteHealth {
     Service service = state.service(entry.service()).orElseThrow();
     boolean https = route.issuer() != Route.Issuer.NONE;
     Optional<RouteCondition> none = Optional.empty();
+    Optional<RouteCondition> suspended =
+        state
+            .suspension(route.host())
+            .map(it ->
+                new RouteCondition(
+                    RouteView.SUSPENDED,
+                    HealthReason.SUSPENDED,
+                    it.describe(),
+                    it.meta().createdAt()));
+    boolean needsTasks = route.forwards() && suspended.isEmpty();
     Optional<RouteCondition> failing =
         service
             .routeFailure(route.name())
-            .filter(it -> !it.suspected())
+            .filter(it -> !it.suspected() && suspended.isEmpty())
             .map(it -> degraded(HealthReason.REQUESTS_FAILING, it.reason().message(), it.since()));
     return Stream.of(
             proxyByHttps.computeIfAbsent(https, _ -> new ProxyHealth(cluster).evaluate(https)),
             https ? certificates.computeIfAbsent(route.host(), _ -> certificate(route)) : none,
-            route.forwards() ? services.computeIfAbsent(service.id(), _ -> tasks(service)) : none,
-            route.forwards() ? port(service, route.port()) : none,
-            route.forwards() ? responses(service, route) : none,
+            needsTasks ? services.computeIfAbsent(service.id(), _ -> tasks(service)) : none,
+            needsTasks ? port(service, route.port()) : none,
+            needsTasks ? responses(service, route) : none,
             Optional.ofNullable(route.basicAuth())
                 .flatMap(secret -> passwordFiles.computeIfAbsent(secret, this::passwordFile)))
         .flatMap(Optional::stream)
         .filter(it -> failing.isEmpty() || explainsErrors(it))
         .min(RouteCondition.WORST_FIRST)
         .or(() -> failing)
+        .or(() -> suspended)
         .orElse(RouteCondition.READY);
   }
 

@@ -218,7 +218,11 @@ public final class ServiceProgress {
   private String errorRates() {
     @Nullable UpdateStatus update = service.update();
     @Nullable Reason result = service.reviewOrEmpty().errorRate();
-    return update == null || result == null || !outcome.replacesTasks() || update.isRollback()
+    return update == null
+            || result == null
+            || service.reviewOrEmpty().postponement().isPresent()
+            || !outcome.replacesTasks()
+            || update.isRollback()
         ? ""
         : result.message();
   }

@@ -6,6 +6,7 @@ import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -24,9 +25,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Creates the proxy service with the cluster's first route, keeps its spec in sync with the {@link
- * Ingress}, and removes it with the last route. The other controllers treat it like any global
- * service.
+ * Creates the proxy service when the cluster {@linkplain ClusterState#needsProxy needs it}, keeps
+ * its spec in sync with the {@link Ingress}, and removes it afterward. The other controllers treat
+ * it like any global service.
  */
 public final class ProxyController implements Controller<String, ProxyController.View> {
 
@@ -54,7 +55,10 @@ public final class ProxyController implements Controller<String, ProxyController
         switch (change) {
           case Change.Updated(Service before, Service after) ->
               before.meta().version() != after.meta().version();
-          default -> change.resource() instanceof Service || change.resource() instanceof Ingress;
+          default ->
+              change.resource() instanceof Service
+                  || change.resource() instanceof Ingress
+                  || change.resource() instanceof RouteSuspension;
         };
     return relevant ? Set.of(ProxyService.NAME) : Set.of();
   }
@@ -63,7 +67,8 @@ public final class ProxyController implements Controller<String, ProxyController
   public Optional<View> observe(ClusterState state, Observations observations, String key) {
     Optional<Service> service = state.serviceByName(key);
     Optional<ServiceSpec> current = service.flatMap(found -> state.spec(found.id()));
-    Optional<ServiceSpec> desired = state.routedHosts().findAny().map(_ -> desired(state, current));
+    Optional<ServiceSpec> desired =
+        state.needsProxy() ? Optional.of(desired(state, current)) : Optional.empty();
     // Admission rejects port conflicts, but concurrent requests and rollbacks can still cause one.
     if (desired.equals(current) || desired.filter(spec -> hasPortInUse(state, spec)).isPresent()) {
       return Optional.empty();
@@ -100,12 +105,15 @@ public final class ProxyController implements Controller<String, ProxyController
             .orElseGet(() ->
                 List.of(
                     new Mutation.Put(service.markRemoving()),
-                    event(service, EventReason.SERVICE_REMOVED, "removed with the last route"))));
+                    event(
+                        service,
+                        EventReason.SERVICE_REMOVED,
+                        "removed, because no route or Ingress is left"))));
   }
 
   private Plan create(ServiceSpec spec, Id seed) {
     Id id = Id.derive(seed, "service");
-    ServiceRevision revision = revision(seed, id, 1, spec, "first route");
+    ServiceRevision revision = revision(seed, id, 1, spec, "proxy needed");
     Service service = Service.create(Metadata.of(id, spec.name(), spec.labels()), revision.id());
     return Plan.of(
         List.of(Precondition.absent(Kind.SERVICE, id)),
@@ -115,7 +123,7 @@ public final class ProxyController implements Controller<String, ProxyController
             event(
                 service,
                 EventReason.SERVICE_CREATED,
-                "created for the first route, with image " + spec.task().container().image())));
+                "created with image " + spec.task().container().image())));
   }
 
   private List<Mutation> update(Service service, ServiceSpec current, ServiceSpec spec, Id seed) {

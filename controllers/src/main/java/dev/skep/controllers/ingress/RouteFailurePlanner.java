@@ -130,6 +130,12 @@ public final class RouteFailurePlanner {
     RequestWindows all = RequestWindows.sum(counts(route));
     RequestWindows current = all.last(age(start));
     Optional<RouteFailure> recorded = health.service().routeFailure(route);
+    if (health.isSuspended(route)) {
+      // Errors are expected during maintenance, and a lack of requests is not a recovery.
+      return recorded
+          .filter(it -> !it.suspected())
+          .filter(it -> !complete || !current.last(age(it.since())).startsWell());
+    }
     if (recorded.isPresent() && !recorded.get().suspected()) {
       return review(health, recorded.get(), all, current.failure().isPresent());
     }

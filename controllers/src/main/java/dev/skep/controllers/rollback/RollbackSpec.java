@@ -88,8 +88,8 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
           claims.add(
               declared.name(), declared.withPorts(declared.endpoint().resolvePorts(allocated)));
         });
-    // The proxy needs its ports as long as any route exists.
     if (!spec.routes().isEmpty()
+        || state.proxyDependents().findAny().isPresent()
         || state.routes().stream().anyMatch(it -> !it.service().equals(service.id()))) {
       claims.add(ProxyService.NAME, ProxyService.spec(state.ingress()));
     }

@@ -139,7 +139,40 @@ public final class ErrorRatePlanner {
             sum(counts, Update::concurrent),
             sum(counts, Update::earlier),
             settings.maxErrorRate());
+    Optional<Reason> postponement =
+        postpone(state, service, now)
+            .filter(_ -> comparison.result(complete).is(ReasonCode.ERROR_RATE_UNKNOWN));
+    if (postponement.isPresent()) {
+      return postponement.filter(it -> !it.equals(review.errorRate()));
+    }
     return decide(spec, service, comparison, complete && (due || !mayHang), due, now);
+  }
+
+  /**
+   * Returns why a canary must not be promoted for lack of requests: one of its hosts is suspended,
+   * or was resumed less than the canary's duration ago.
+   */
+  private static Optional<Reason> postpone(ClusterState state, Service service, Instant now) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    RolloutReview review = service.reviewOrEmpty();
+    Optional<Duration> duration = spec.canary().map(RolloutSpec.Canary::duration);
+    if (duration.isEmpty()
+        || review.promoted()
+        || !Objects.requireNonNull(service.update()).hasCanary()) {
+      return Optional.empty();
+    }
+    Reason restarted =
+        ReasonCode.CANARY_SERVING.of(
+            spec.name(),
+            spec.canary().orElseThrow().trafficPercent(),
+            now.plus(duration.get()).truncatedTo(ChronoUnit.SECONDS));
+    return state
+        .suspendedRoutes(spec)
+        .findFirst()
+        .map(route -> ReasonCode.CANARY_AWAITS_REQUESTS.of(spec.name(), route.host()))
+        .or(() -> review.result(ReasonCode.CANARY_AWAITS_REQUESTS).map(_ -> restarted))
+        .map(it -> it.causedBy(review.elevated().stream().toList()))
+        .or(() -> review.postponement().filter(it -> it.until().filter(now::isBefore).isPresent()));
   }
 
   /** Returns what to record. If the update's request is {@code due}, it is answered or extended. */

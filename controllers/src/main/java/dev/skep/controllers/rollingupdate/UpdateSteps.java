@@ -186,6 +186,7 @@ final class UpdateSteps {
     return service
         .reviewOrEmpty()
         .result(ReasonCode.ERROR_RATE_CHECK_EXTENDED)
+        .or(service.reviewOrEmpty()::postponement)
         .filter(_ -> status.checkRequestedAt() != null);
   }
 

@@ -27,7 +27,7 @@ public final class SpecReferences {
     for (FileReference file : spec.secrets()) {
       found.add(payload(state, Kind.SECRET, file));
     }
-    for (FileReference file : spec.task().container().configs()) {
+    for (FileReference file : spec.configs()) {
       found.add(payload(state, Kind.CONFIG, file));
     }
     return found.stream().allMatch(Optional::isPresent)

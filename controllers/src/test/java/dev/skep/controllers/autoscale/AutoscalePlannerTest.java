@@ -33,6 +33,7 @@ class AutoscalePlannerTest {
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private Instant runningSince = Instant.EPOCH;
   private int unready;
+  private boolean routeSuspended;
   private @Nullable AutoscaleDecision previous;
 
   /** Runs a round with one serving task for each value. A negative value is not reported. */
@@ -56,7 +57,9 @@ class AutoscalePlannerTest {
       }
     }
     now = now.plus(AutoscalePlanner.INTERVAL);
-    previous = AutoscalePlanner.plan(spec, serving, new ObservedLoad(usage, rates), previous, now);
+    previous =
+        AutoscalePlanner.plan(
+            spec, serving, new ObservedLoad(usage, rates), routeSuspended, previous, now);
     return Objects.requireNonNull(previous);
   }
 
@@ -163,5 +166,16 @@ class AutoscalePlannerTest {
     assertThat(round(4, 1, 0, 1, 1).desired()).isEqualTo(6);
     unready = 0;
     assertThat(round(6, 0, 0, 0, 0, 0, 0).desired()).isEqualTo(2);
+  }
+
+  @Test
+  void suspendedRouteKeepsTheReplicasUntilAWindowAfterItsEnd() {
+    settings = new Autoscale(2, 20, 50, 0, 0, Duration.ZERO, MINUTE);
+    routeSuspended = true;
+    for (int i = 0; i < 10; i++) {
+      assertThat(round(4, 0, 0, 0, 0).reason()).isEqualTo(Reason.ROUTE_SUSPENDED);
+    }
+    routeSuspended = false;
+    assertThat(round(4, 0, 0, 0, 0).reason()).isEqualTo(Reason.STABILIZING);
   }
 }

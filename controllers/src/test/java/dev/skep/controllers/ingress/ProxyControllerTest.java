@@ -44,8 +44,8 @@ class ProxyControllerTest {
   }
 
   @Test
-  void proxyExistsOnlyWhileThereIsARoute() {
-    cluster.put(ingress(Ingress.Spec.DEFAULTS)).service("web", 1);
+  void withoutAnIngressTheProxyExistsOnlyWhileThereIsARoute() {
+    cluster.service("web", 1);
     assertThat(reconcile()).isEmpty();
 
     cluster.updateService("web", ROUTED);
@@ -110,5 +110,22 @@ class ProxyControllerTest {
     assertThat(EligibilityCheck.of(cluster.state(), request, cluster.now()))
         .extracting(EligibilityCheck.Finding::service)
         .containsExactly(ProxyService.NAME);
+  }
+
+  @Test
+  void ingressFromBeforeAnUpgradeKeepsAProxyButStartsNone() {
+    cluster.put(ingress(Ingress.Spec.DEFAULTS));
+    assertThat(reconcile()).isEmpty();
+
+    cluster.service("web", 1, ROUTED);
+    reconcile();
+    cluster.removeService("web");
+    assertThat(reconcile()).isPresent();
+
+    cluster.apply(new Mutation.Delete(Kind.INGRESS, Samples.id("ingress")));
+    assertThat(reconcile()).isEmpty();
+
+    cluster.put(ingress(Ingress.Spec.DEFAULTS).withStartsProxy(true));
+    assertThat(reconcile()).isPresent();
   }
 }

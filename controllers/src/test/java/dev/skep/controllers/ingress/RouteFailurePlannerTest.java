@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
@@ -278,5 +279,25 @@ class RouteFailurePlannerTest {
     proxies.add(new SimulatedProxy(HOST, now));
     proxies.getLast().record(now, 1, 50);
     assertThat(planner().traffic().routes()).containsEntry(HOST, new RouteView.Traffic(15, 3, 12));
+  }
+
+  @Test
+  void suspensionNeitherStartsNorEndsAFailure() {
+    Mutation suspend =
+        new Mutation.Put(
+            new RouteSuspension(Metadata.of(Samples.id(HOST), HOST, Map.of()), List.of()));
+    commit(suspend);
+    run(60, 1, 1);
+    assertThat(reason()).isEqualTo("Running");
+
+    commit(new Mutation.Delete(Kind.ROUTE_SUSPENSION, Samples.id(HOST)));
+    run(60, 1, 1);
+    commit(suspend);
+    replaceTask();
+    run(400, 0, 0);
+    assertThat(reason()).isEqualTo("RequestsFailing");
+
+    run(30, 1, 0);
+    assertThat(reason()).isEqualTo("Running");
   }
 }

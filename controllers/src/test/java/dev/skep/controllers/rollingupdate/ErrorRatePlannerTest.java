@@ -3,16 +3,19 @@ package dev.skep.controllers.rollingupdate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.controllers.ClusterFixture;
@@ -146,5 +149,38 @@ class ErrorRatePlannerTest {
 
   private void record(Reason result) {
     fixture.put(fixture.service("web").withReview(RolloutReview.NONE.withErrorRate(result)));
+  }
+
+  @Test
+  void canaryWithoutRequestsRunsAgainAfterASuspension() {
+    Duration duration = Duration.ofMinutes(1);
+    fixture.updateService(
+        "web",
+        spec ->
+            spec.withRoutes(List.of(Route.of("a.test", 80)))
+                .withRollout(new RolloutSpec(0.01, new RolloutSpec.Canary(1, 10, duration))));
+    Service web = fixture.service("web");
+    UpdateStatus status =
+        UpdateStatus.updating(web.revision(), fixture.now(), 1)
+            .withPhase(UpdateStatus.Phase.CANARY)
+            .withCheckRequestedAt(fixture.now());
+    fixture.apply(new Mutation.ReportUpdate(web.id(), status));
+    fixture.put(new RouteSuspension(Metadata.of(Samples.id("s"), "a.test", Map.of()), List.of()));
+    UpdateCountsView none = counts(Responses.NONE, 0, 0);
+
+    assertThat(plan(Duration.ZERO, none, "b", none)).isEqualTo("CanaryAwaitsRequests");
+    Reason waiting = ReasonCode.CANARY_AWAITS_REQUESTS.of("web", "a.test");
+    assertThat(RolloutReview.NONE.withResult(waiting, status).answerTo(status)).isEmpty();
+    record(waiting);
+    assertThat(plan(Duration.ofHours(1), none, "b", none)).isEmpty();
+    assertThat(plan(Duration.ZERO, none, "b", counts(BAD, 0, 0))).isEqualTo("ErrorRateExceeded");
+    assertThat(plan(Duration.ZERO, none, "b", counts(GOOD, 0, 0))).isEqualTo("ErrorRateAccepted");
+
+    fixture.apply(new Mutation.Delete(Kind.ROUTE_SUSPENSION, Samples.id("s")));
+    assertThat(plan(Duration.ZERO, none, "b", none)).isEqualTo("CanaryServing");
+    record(ReasonCode.CANARY_SERVING.of("web", 10, fixture.now().plus(duration)));
+    assertThat(plan(Duration.ZERO, none, "b", none)).isEmpty();
+    fixture.advanceTime(duration);
+    assertThat(plan(Duration.ZERO, none, "b", none)).isEqualTo("ErrorRateUnknown");
   }
 }

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Converts the items of a service's {@code x-skep.routes}.
  *
  * @param secrets the file's top-level {@code secrets} section
+ * @param configs the file's top-level {@code configs} section
  */
-record RouteConverter(Namespace namespace, Fields secrets) {
+record RouteConverter(Namespace namespace, Fields secrets, Fields configs) {
   /** Converts a route in long syntax. The rules of the model are checked later. */
   Route convert(Fields route) {
     String redirect = route.text("redirect");
@@ -24,19 +25,20 @@ record RouteConverter(Namespace namespace, Fields secrets) {
         choice(route, "protocol", Route.BackendProtocol.HTTP),
         route.isSet("strip_prefix"),
         redirect,
-        secret(route, "basic_auth"),
+        reference(secrets, route, "basic_auth"),
         route.texts("allow"),
         route.duration("timeout").orElse(null),
         route.duration("websocket_timeout").orElse(null),
         choice(route, "tls", Route.Tls.AUTO),
-        secret(route, "tls_certificate"),
-        secret(route, "tls_key"),
+        reference(secrets, route, "tls_certificate"),
+        reference(secrets, route, "tls_key"),
         route.isSet("idempotent"),
         route.text("sticky").isEmpty() ? null : choice(route, "sticky", Route.Sticky.COOKIE),
         route.isSet("hsts"),
         route.pairs("response_headers"),
         route.isSet("compress"),
-        route.inner("rate_limit").map(RouteConverter::rateLimit).orElse(null));
+        route.inner("rate_limit").map(RouteConverter::rateLimit).orElse(null),
+        reference(configs, route, "maintenance_page"));
   }
 
   private static Route.RateLimit rateLimit(Fields limit) {
@@ -50,8 +52,10 @@ record RouteConverter(Namespace namespace, Fields secrets) {
     return name.isEmpty() ? defaultValue : Enum.valueOf(defaultValue.getDeclaringClass(), name);
   }
 
-  private @Nullable FileReference secret(Fields route, String key) {
+  private @Nullable FileReference reference(Fields declared, Fields route, String key) {
     String source = route.text(key);
-    return source.isEmpty() ? null : Route.secret(namespace.nameOf(source, secrets.within(source)));
+    return source.isEmpty()
+        ? null
+        : Route.secret(namespace.nameOf(source, declared.within(source)));
   }
 }

@@ -86,7 +86,8 @@ public final class StackConverter {
 
   private DesiredStack convert(Fields file, String manifest) {
     Fields definition = file.within("services");
-    RouteConverter routes = new RouteConverter(namespace, file.within("secrets"));
+    RouteConverter routes =
+        new RouteConverter(namespace, file.within("secrets"), file.within("configs"));
     List<ServiceSpec> services = new ArrayList<>();
     requests
         .services()

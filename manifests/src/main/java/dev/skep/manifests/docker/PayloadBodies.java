@@ -89,10 +89,10 @@ record PayloadBodies(
     return references;
   }
 
-  /** Records that the routes of a service use secrets, which the tasks need not mount. */
+  /** Records the secrets or configs of a service's routes, which the tasks need not mount. */
   void addRouteReferences(Fields service) {
     for (Fields route : service.within("x-skep").mappings("routes")) {
-      for (String key : RouteKeys.SECRETS) {
+      for (String key : RouteKeys.referringTo(kind)) {
         if (route.mapping().get(key).isPresent() && nameOf(route, key).isPresent()) {
           used.add(route.text(key));
         }

@@ -60,6 +60,7 @@ public record StackRequests(
       services.put(name, service.build(name, definitions.within(name)));
       if (dialect.appliesAllKeys()) {
         secrets.addRouteReferences(definitions.within(name));
+        configs.addRouteReferences(definitions.within(name));
       }
     }
     return new StackRequests(

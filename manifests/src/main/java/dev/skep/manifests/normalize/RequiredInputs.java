@@ -59,10 +59,8 @@ public final class RequiredInputs {
     Set<String> usedByBuild = new HashSet<>();
     for (Tree service : services.fields().values()) {
       addSources(service.at(section), used);
-      if (kind.equals("secret")) {
-        for (Tree route : RouteKeys.routes(service)) {
-          RouteKeys.SECRETS.forEach(key -> used.add(route.at(key).text()));
-        }
+      for (Tree route : RouteKeys.routes(service)) {
+        RouteKeys.referringTo(kind).forEach(key -> used.add(route.at(key).text()));
       }
       addSources(service.at("build").at(section), usedByBuild);
       if (service.at("credential_spec").at("config").isPresent()) {

@@ -229,7 +229,7 @@ final class ServiceSchema {
                   new EnumSchema(List.of("http", "https", "grpc"), "http includes WebSockets"),
                   "protocol")
               .with(flag(), "strip_prefix")
-              .with(text(), "redirect", "basic_auth")
+              .with(text(), "redirect", "basic_auth", "maintenance_page")
               .with(listOf(text()), "allow")
               .with(text(Format.DURATION), "timeout", "websocket_timeout")
               .with(ROUTE_TLS, "tls")

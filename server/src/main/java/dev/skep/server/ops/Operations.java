@@ -101,7 +101,7 @@ public record Operations(
           new TokenOperations(authorizer),
           new GitSourceOperations(authorizer, git, images),
           new KeyOperations(authorizer),
-          new RouteOperations(authorizer),
+          new RouteOperations(authorizer, daemons),
           new TrafficOperations(authorizer, daemons),
           new JobOperations(authorizer),
           new NotificationOperations(authorizer, daemons, tester),

@@ -89,7 +89,7 @@ public final class StatusOperations implements ProblemSource {
   public List<Problem> problems(ClusterHealth health, Findings findings) {
     return StatusViews.problems(
         health,
-        new RouteOperations(authorizer).conditions(health),
+        RouteOperations.conditions(authorizer, health),
         true,
         authorizer.node(Permission.NODE_READ).info().alarms(),
         findings.problems());
@@ -99,7 +99,7 @@ public final class StatusOperations implements ProblemSource {
     ClusterHealth health = conditions(state);
     return StatusViews.of(
         health,
-        new RouteOperations(authorizer).conditions(health),
+        RouteOperations.conditions(authorizer, health),
         hasQuorum,
         authorizer.node(Permission.NODE_READ).info().alarms(),
         checks);

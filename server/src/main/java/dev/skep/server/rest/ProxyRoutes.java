@@ -7,6 +7,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.RouteView;
+import dev.skep.api.wire.rest.SuspendRouteRequest;
 import dev.skep.controllers.health.RouteHealth;
 import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.RouteViews;
@@ -34,7 +35,28 @@ final class ProxyRoutes {
             GET,
             "/node/route-traffic",
             context -> CompletableFuture.completedStage(context.ops().traffic().collected())),
+        new Command(
+            GET,
+            "/node/suspensions",
+            context -> CompletableFuture.completedStage(context.ops().routes().localSuspensions())),
+        new Read(
+            "/routes/{host}/suspension",
+            (state, context) -> context.ops().routes().suspension(state, host(context))),
+        new Command(
+            POST,
+            "/routes/{host}/suspend",
+            context ->
+                context
+                    .ops()
+                    .routes()
+                    .suspend(host(context), context.body(SuspendRouteRequest.class).allow())),
+        new Command(
+            POST, "/routes/{host}/resume", context -> context.ops().routes().resume(host(context))),
         new Command(POST, "/routes/{host}/renew", ProxyRoutes::renew));
+  }
+
+  private static String host(RequestContext context) {
+    return context.pathParam("host").toLowerCase(Locale.ROOT);
   }
 
   private static List<RouteView> list(ClusterState state, RequestContext context) {
@@ -49,7 +71,7 @@ final class ProxyRoutes {
   }
 
   private static CompletionStage<List<RouteView>> renew(RequestContext context) {
-    String host = context.pathParam("host").toLowerCase(Locale.ROOT);
+    String host = host(context);
     return context
         .ops()
         .routes()

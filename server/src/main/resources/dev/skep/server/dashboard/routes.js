@@ -8,7 +8,7 @@ import { ListPage } from './lists.js';
 import { html } from './preact.js';
 
 /** The CSS class of each state, worst first. */
-const STATE_CLASSES = { failed: 'error', degraded: 'error', pending: 'pending', ready: 'ok' };
+const STATE_CLASSES = { failed: 'error', degraded: 'error', pending: 'pending', suspended: 'pending', ready: 'ok' };
 
 /** The change feed has no routes, so they are polled, and polled early when a health condition or `version` changes. */
 const useRoutes = (cluster, query = '', version = 0) => usePolling(() => get(`/routes${query}`), `${cluster.healthChanges} ${version}`);

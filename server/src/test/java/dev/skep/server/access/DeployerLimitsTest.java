@@ -631,4 +631,14 @@ class DeployerLimitsTest {
     assertThat(List.of(file, api))
         .allMatch(it -> it.status() >= 400 && it.body().contains("not an enabled service"));
   }
+
+  @Test
+  void maintenancePageCannotPublishTheConfigOfAnotherStack() {
+    String file =
+        compose(
+            "x-skep: {routes: [{host: shop.test, maintenance_page: billing_settings}]}",
+            "configs: {billing_settings: {external: true}}");
+
+    assertDenied(SHOP_DEPLOYER, APPLY, AccessFixture.files(file, true), "'external-secrets'");
+  }
 }

@@ -71,7 +71,10 @@ class RouteAccessTest {
           secrets: [key]
           configs: [settings]
           volumes: ["data:/data"]
-          x-skep: {backup: {command: dump canary-backup}, readiness: {test: canary-ready}}
+          x-skep:
+            backup: {command: dump canary-backup}
+            readiness: {test: canary-ready}
+            routes: [{host: shop.test, tls: none}]
       jobs:
         report: {image: report:1, triggers: {manual: true}}
       volumes: {data: {}}

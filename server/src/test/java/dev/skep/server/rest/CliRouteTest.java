@@ -5,9 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteFailure;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.wire.rest.RouteTrafficView;
@@ -299,5 +302,64 @@ class CliRouteTest {
     reportBlog();
     cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
     cli.runOk("wait", "stack", "blog");
+  }
+
+  private void writePage(String content) throws IOException {
+    cli.write("page.html", content);
+    cli.write(
+        "blog.yml",
+        STACK.formatted("{host: blog.test, tls: none, maintenance_page: page}")
+            + "configs: {page: {file: page.html}}\n");
+  }
+
+  private List<Id> blogTasks() {
+    ClusterState state = cli.manager().store().state();
+    return state
+        .tasksOfService(state.serviceByName("blog_web").orElseThrow().id())
+        .map(Task::id)
+        .toList();
+  }
+
+  @Test
+  void pageIsAConfigOfLimitedSize() throws IOException {
+    writePage("one");
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog");
+    assertThat(cli.skep("config", "rm", "blog_page").err()).contains("blog_web");
+
+    writePage("x".repeat(Route.MAX_PAGE_BYTES + 1));
+    assertThat(cli.skep("apply", "-f", "blog.yml", "-s", "blog").err()).contains("at most 32768");
+    assertThat(cli.skep("config", "update", "blog_page", "page.html").err())
+        .contains("at most 32768");
+  }
+
+  @Test
+  void suspensionOutlastsChangesOfTheStackAndRestartsNothing() throws IOException {
+    writePage("one");
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    List<Id> tasks = blogTasks();
+    assertThat(cli.skep("route", "suspend", "other.test").err()).contains("no route has the host");
+    assertThat(cli.skep("route", "suspend", "blog.test/a").err()).contains("not a host name");
+    assertThat(cli.skep("route", "suspend", "blog.test", "--allow", "office").err())
+        .contains("not an IP address");
+    assertThat(cli.manager().store().state().suspensions()).isEmpty();
+
+    // The nodes of this cluster have no real proxy.
+    CliResult unconfirmed =
+        cli.skep("route", "suspend", "Blog.test", "--allow", "10.0.0.0/8", "--timeout", "0s");
+    assertThat(unconfirmed.code()).isEqualTo(3);
+    assertThat(unconfirmed.err()).contains("has not confirmed");
+
+    cli.runOk("diff", "-f", "blog.yml", "-s", "blog");
+    writePage("two");
+    assertThat(cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait"))
+        .contains("(suspended)");
+    cli.runOk("stack", "rollback", "blog", "--wait");
+    assertThat(blogTasks()).isEqualTo(tasks);
+    awaitOutput("route ls", "suspended", "except for 10.0.0.0/8");
+
+    cli.runOk("stack", "rm", "blog");
+    awaitOutput("status", "Healthy", "skep route resume blog.test");
+    cli.skep("route", "resume", "blog.test", "--timeout", "0s");
+    assertThat(cli.manager().store().state().needsProxy()).isFalse();
   }
 }

@@ -158,6 +158,8 @@ tests:
     input_series:
       - series: skep_route_health{route="shop.test", service="shop_web", state="degraded", reason="RenewalFailed"}
         values: 1x15
+      - series: skep_route_health{route="wiki.test", service="wiki_web", state="suspended", reason="Suspended"}
+        values: 1x20
       - series: skep_route_health{route="blog.test", service="blog_web", state="failed", reason="ScaledToZero"}
         values: 1x15
     alert_rule_test:

@@ -196,7 +196,7 @@ class AutoscaleSimulationTest implements FeatureSimulation {
       ObservedLoad load = measure(state, now);
       AutoscaleDecision decision =
           AutoscalePlanner.plan(
-              state.spec(service.id()).orElseThrow(), serving, load, previous, now);
+              state.spec(service.id()).orElseThrow(), serving, load, false, previous, now);
       previous = decision;
       long desired = decision.desired();
       if (desired == decision.current()) {

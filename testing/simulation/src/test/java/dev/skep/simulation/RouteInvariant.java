@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
@@ -19,7 +20,8 @@ import java.util.function.Consumer;
 
 /**
  * Checks that each route has one owner, and that the proxy service exists exactly while the cluster
- * has routes. It reads the services directly, so it also checks the index of routes.
+ * has a route, a suspended host, or an Ingress that starts or keeps it. It reads the services
+ * directly, so it also checks the index of routes.
  */
 final class RouteInvariant implements Invariant {
 
@@ -44,12 +46,12 @@ final class RouteInvariant implements Invariant {
       switch (change) {
         case Change.Created(Service service) when isProxy(service) -> {
           observed.add("created");
-          require(hadRoutes(commit), "the proxy is created only for a route", service);
+          require(wasNeeded(commit), "the proxy is created only if it is needed", service);
         }
         case Change.Updated(Service before, Service after) when isProxy(after) -> {
           if (after.isRemoving() && !before.isRemoving()) {
             observed.add("removed");
-            require(!hadRoutes(commit), "the proxy is removed only without routes", after);
+            require(!wasNeeded(commit), "the proxy is removed only if it is not needed", after);
           } else if (!before.revision().equals(after.revision())) {
             observed.add("updated");
           }
@@ -59,8 +61,15 @@ final class RouteInvariant implements Invariant {
     }
   }
 
-  private static boolean hadRoutes(Commit commit) {
-    return !routes(commit.planned().orElseThrow().baseState()).isEmpty();
+  private static boolean wasNeeded(Commit commit) {
+    return isNeeded(commit.planned().orElseThrow().baseState());
+  }
+
+  private static boolean isNeeded(ClusterState state) {
+    boolean exists = state.activeServices().anyMatch(RouteInvariant::isProxy);
+    return !routes(state).isEmpty()
+        || state.count(Kind.ROUTE_SUSPENSION) > 0
+        || state.resources(Kind.INGRESS).anyMatch(it -> exists || ((Ingress) it).startsProxy());
   }
 
   @Override
@@ -85,7 +94,7 @@ final class RouteInvariant implements Invariant {
     Optional<ServiceSpec> actual =
         state.idByName(Kind.SERVICE, ProxyService.NAME).flatMap(state::spec);
     Optional<ServiceSpec> expected =
-        routes(state).stream().findAny().map(_ -> ProxyService.spec(state.ingress()));
+        Optional.of(ProxyService.spec(state.ingress())).filter(_ -> isNeeded(state));
     if (!actual.equals(expected)) {
       problem.accept("the proxy service is " + actual + ", but must be " + expected);
     }

@@ -1,17 +1,23 @@
 package dev.skep.simulation;
 
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.service.SuspensionAdmission;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.RouteSuspension;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the whole simulation while services compete for routes and an administrator changes the
- * proxy's settings.
+ * proxy's settings and suspends hosts.
  */
 class RouteSimulationTest implements FeatureSimulation {
 
@@ -46,12 +52,29 @@ class RouteSimulationTest implements FeatureSimulation {
                 .withImage(SpecGenerator.image(random.below(4)))
                 .withHttpsPort(random.pick(List.of(443, 8443)))
                 .withConstraints(random.pick(List.of(List.of(), List.of("node.hostname != h1")))));
+    int action = random.below(4);
     Operation operation =
         Operation.of(
             "change the ingress",
-            (_, request) -> {
+            (state, request) -> {
+              boolean upgraded = state.featureLevel() >= FeatureLevel.MAINTENANCE_PAGES;
+              Optional<RouteSuspension> suspension = state.suspensions().findFirst();
+              if (suspension.isPresent()) {
+                return SuspensionAdmission.resume(state, request, suspension.get().host());
+              } else if (action == 0 && upgraded && !state.routes().isEmpty()) {
+                return SuspensionAdmission.suspend(
+                    state,
+                    request,
+                    Access.ADMIN,
+                    state.routes().getFirst().route().host(),
+                    List.of());
+              }
               TransactionBuilder tx = new TransactionBuilder(request, "apply");
-              tx.create(ingress);
+              if (action <= 1) {
+                state.resources(Kind.INGRESS).forEach(tx::delete);
+              } else {
+                tx.create(ingress.withStartsProxy(upgraded));
+              }
               return tx.build();
             },
             _ -> {});

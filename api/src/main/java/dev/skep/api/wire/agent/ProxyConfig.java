@@ -2,9 +2,15 @@ package dev.skep.api.wire.agent;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Route;
+import dev.skep.api.value.Immutable;
 import dev.skep.api.value.PasswordFile;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The routes that a node's proxy serves. It is derived entirely from the cluster state. The
@@ -35,6 +41,17 @@ public record ProxyConfig(
     hosts = List.copyOf(hosts);
   }
 
+  /** Returns the digests of the certificates and maintenance pages, which are sent separately. */
+  public Set<String> fileDigests() {
+    Stream<String> pages =
+        hosts.stream()
+            .flatMap(host -> host.routes().stream())
+            .flatMap(entry -> Stream.ofNullable(entry.route().maintenancePage()))
+            .map(FileReference::digest);
+    return Stream.concat(hosts.stream().map(VirtualHost::certificate), pages)
+        .collect(Collectors.toSet());
+  }
+
   /**
    * A routed host.
    *
@@ -42,12 +59,35 @@ public record ProxyConfig(
    * @param certificate the digest of the PEM file with the host's certificate chain and key, in
    *     hexadecimal, or empty if the host has none
    * @param routes the host's routes, sorted by path
+   * @param suspension the host's suspension, or null if it has none
    */
   public record VirtualHost(
-      String name, Route.Issuer issuer, String certificate, List<ProxyRoute> routes) {
+      String name,
+      Route.Issuer issuer,
+      String certificate,
+      List<ProxyRoute> routes,
+      @Nullable Suspension suspension) {
 
     public VirtualHost {
       routes = List.copyOf(routes);
+    }
+
+    /** Creates a host that is not suspended. */
+    public VirtualHost(
+        String name, Route.Issuer issuer, String certificate, List<ProxyRoute> routes) {
+      this(name, issuer, certificate, routes, null);
+    }
+  }
+
+  /**
+   * The suspension of a host.
+   *
+   * @param version a positive number that changes with each change of the host's suspension
+   * @param allow the IP addresses and CIDR ranges of the clients that still reach the tasks
+   */
+  public record Suspension(long version, List<String> allow) {
+    public Suspension {
+      allow = Immutable.list(allow);
     }
   }
 

@@ -475,8 +475,8 @@ public sealed interface SessionMessage {
    * Sent by the leader to a node that has a proxy task, before the task's assignment and whenever
    * the configuration changes. It replaces the previous configuration, and must never be logged.
    *
-   * @param certificates the PEM files that this configuration refers to, except those that the
-   *     previous configuration of this session also referred to
+   * @param certificates the PEM files and maintenance pages that this configuration refers to,
+   *     except those that the previous configuration of this session also referred to
    */
   record ProxyUpdate(ProxyConfig config, List<Payload> certificates) implements SessionMessage {
 

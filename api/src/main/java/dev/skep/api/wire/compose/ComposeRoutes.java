@@ -51,17 +51,18 @@ public final class ComposeRoutes {
       limit.put("period", ComposeValues.of("period", route.rateLimit().period()));
       keys.put("rate_limit", limit);
     }
-    secrets(route).forEach((key, secret) -> keys.put(key, secret.name()));
+    files(route).forEach((key, file) -> keys.put(key, file.name()));
     return keys;
   }
 
-  /** Returns the secrets of a route by the key that refers to them. */
-  public static Map<String, FileReference> secrets(Route route) {
-    Map<String, FileReference> secrets = new LinkedHashMap<>();
-    Optional.ofNullable(route.basicAuth()).ifPresent(it -> secrets.put("basic_auth", it));
-    Optional.ofNullable(route.tlsCertificate()).ifPresent(it -> secrets.put("tls_certificate", it));
-    Optional.ofNullable(route.tlsKey()).ifPresent(it -> secrets.put("tls_key", it));
-    return secrets;
+  /** Returns the secrets and configs of a route by the key that refers to them. */
+  public static Map<String, FileReference> files(Route route) {
+    Map<String, FileReference> files = new LinkedHashMap<>();
+    Optional.ofNullable(route.basicAuth()).ifPresent(it -> files.put("basic_auth", it));
+    Optional.ofNullable(route.tlsCertificate()).ifPresent(it -> files.put("tls_certificate", it));
+    Optional.ofNullable(route.tlsKey()).ifPresent(it -> files.put("tls_key", it));
+    Optional.ofNullable(route.maintenancePage()).ifPresent(it -> files.put("maintenance_page", it));
+    return files;
   }
 
   private static String duration(@Nullable Duration value, Duration defaultValue) {

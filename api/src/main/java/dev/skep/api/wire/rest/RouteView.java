@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param issuer the name of the certificate's issuer, or empty if there is no certificate
  * @param expiresAt the time at which the certificate expires, or null if there is none
  * @param state {@code ready}, {@code pending} while the route is being set up, {@code degraded} if
- *     it serves requests but needs attention, or {@code failed}
+ *     it serves requests but needs attention, {@code suspended}, or {@code failed}
  * @param reason the cause of a state other than {@code ready} in CamelCase, or empty
  * @param message what is wrong and how to fix it, or empty
  * @param traffic the recent requests, or null if they are unknown
@@ -48,6 +48,9 @@ public record RouteView(
 
   /** The route cannot serve requests without intervention. */
   public static final String FAILED = "failed";
+
+  /** A user has suspended the route's host, so it serves its maintenance page. */
+  public static final String SUSPENDED = "suspended";
 
   /** Returns whether the route has the given reason. */
   public boolean is(HealthReason expected) {

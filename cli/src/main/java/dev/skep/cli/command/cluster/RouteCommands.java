@@ -1,13 +1,19 @@
 package dev.skep.cli.command.cluster;
 
+import dev.skep.api.wire.rest.SuspendRouteRequest;
+import dev.skep.api.wire.rest.SuspensionView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.TimeoutOption;
+import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.progress.WaitStatus;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -17,6 +23,8 @@ public final class RouteCommands extends CommandGroup {
   public RouteCommands() {
     commands.put("ls", Ls::new);
     commands.put("renew", Renew::new);
+    commands.put("resume", Resume::new);
+    commands.put("suspend", Suspend::new);
   }
 
   @Command(
@@ -54,6 +62,75 @@ public final class RouteCommands extends CommandGroup {
             daemon().post(Listing.ROUTES.path(host) + "/renew");
             println(host);
           });
+    }
+  }
+
+  /** Changes the suspension of a host, and waits until all proxies have confirmed that. */
+  abstract static class SuspensionCommand extends ClientCommand {
+    @Parameters(paramLabel = "HOST", description = "Host name of the routes")
+    private String host = "";
+
+    @Mixin private final TimeoutOption timeout = new TimeoutOption("2m");
+
+    String path(String action) {
+      return Listing.ROUTES.path(host) + "/" + action;
+    }
+
+    int awaitProxies(boolean suspended, List<String> allow) {
+      SuspensionView result =
+          timeout
+              .waiter(invocation())
+              .await(
+                  Waiter.continuation("The change was committed and", "skep route ls"),
+                  _ -> {
+                    SuspensionView view =
+                        clusterClient().get(path("suspension?fresh=true"), SuspensionView.class);
+                    if (view.suspended() != suspended || !view.allow().equals(allow)) {
+                      return new WaitStatus.Failed<>(
+                          "another request has changed the suspension of %s; run 'skep route ls'"
+                              .formatted(host),
+                          false);
+                    }
+                    return view.pendingNodes().isEmpty()
+                        ? WaitStatus.done(view)
+                        : WaitStatus.pending(
+                            "the proxy on %s has not confirmed the change"
+                                .formatted(String.join(", ", view.pendingNodes())));
+                  });
+      for (String node : result.downNodes()) {
+        invocation()
+            .printNotice(
+                "warning: node %s is down; if clients can still reach it, its proxy ignores this change until the node reconnects"
+                    .formatted(node));
+      }
+      println(host);
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "suspend",
+      description = "Answer the requests for a host with its maintenance page")
+  static final class Suspend extends SuspensionCommand {
+    @Option(
+        names = "--allow",
+        paramLabel = "CIDR",
+        description = "Address or range of clients that still reach the service (repeatable)")
+    private List<String> allow = new ArrayList<>();
+
+    @Override
+    public Integer call() {
+      daemon().post(path("suspend"), new SuspendRouteRequest(allow));
+      return awaitProxies(true, allow);
+    }
+  }
+
+  @Command(name = "resume", description = "Forward the requests for a suspended host again")
+  static final class Resume extends SuspensionCommand {
+    @Override
+    public Integer call() {
+      daemon().post(path("resume"));
+      return awaitProxies(false, List.of());
     }
   }
 }

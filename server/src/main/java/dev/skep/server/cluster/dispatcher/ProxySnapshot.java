@@ -8,6 +8,7 @@ import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
@@ -15,6 +16,7 @@ import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.ProxyConfig;
@@ -43,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * The proxy configuration of one cluster state, which is the same for all nodes.
  *
  * @param revision the revision of that state
- * @param certificates the PEM file with the chain and key of each certificate, by digest
+ * @param certificates the PEM file with the chain and key of each certificate, and the maintenance
+ *     pages, by digest
  */
 record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certificates) {
 
@@ -67,9 +70,12 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
             .collect(
                 Collectors.groupingBy(
                     entry -> entry.route().host(), TreeMap::new, Collectors.toList()));
+    loadPages(state, decryptor, known, certificates);
+    // A suspended host without routes keeps its certificate, and also answers plain HTTP.
+    state.suspensions().forEach(it -> byHost.putIfAbsent(it.host(), List.of()));
     byHost.forEach((host, routes) -> {
-      Route first = routes.getFirst().route();
-      Route.Issuer issuer = first.issuer();
+      Route first = routes.isEmpty() ? Route.of(host, 0) : routes.getFirst().route();
+      Route.Issuer issuer = routes.isEmpty() ? Route.Issuer.NONE : first.issuer();
       String digest =
           CertificateNames.servedFor(state, first)
               .map(RouteCertificate::issued)
@@ -80,7 +86,11 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
               host,
               issuer,
               digest,
-              routes.stream().map(entry -> route(state, entry, decryptor)).toList()));
+              routes.stream().map(entry -> route(state, entry, decryptor)).toList(),
+              state
+                  .suspension(host)
+                  .map(it -> new ProxyConfig.Suspension(it.meta().version(), it.allow()))
+                  .orElse(null)));
     });
     // A host without routes gets neither the routes nor the certificate of its wildcard.
     ReservedEndpoints.dashboardHosts(state, state.settings()).stream()
@@ -114,10 +124,36 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
           !Objects.equals(before.manager(), after.manager());
       default ->
           switch (change.resource()) {
-            case Service _, Ingress _, RouteCertificate _, AcmeAccount _ -> true;
+            case Service _, Ingress _, RouteCertificate _, AcmeAccount _, RouteSuspension _ -> true;
             case null, default -> false;
           };
     };
+  }
+
+  /** Adds the pages to {@code files}. Concurrent requests can exceed the limit on their number. */
+  private static void loadPages(
+      ClusterState state, Decryptor decryptor, Map<String, Bytes> known, Map<String, Bytes> files) {
+    Map<String, PayloadVersion> pages = new TreeMap<>();
+    state
+        .activeSpecs()
+        .flatMap(ServiceSpec::pages)
+        .flatMap(page ->
+            Optional.ofNullable(page.object())
+                .flatMap(id -> state.payload(Kind.CONFIG, id))
+                .flatMap(config -> config.version(page.digest()))
+                .stream())
+        .filter(page -> page.sizeBytes() <= Route.MAX_PAGE_BYTES)
+        .forEach(page -> pages.put(page.digest(), page));
+    for (PayloadVersion page :
+        pages.values().stream().limit(Route.MAX_PAGES_PER_CLUSTER).toList()) {
+      try {
+        files.put(
+            page.digest(),
+            Objects.requireNonNullElseGet(known.get(page.digest()), () -> decryptor.decrypt(page)));
+      } catch (IllegalStateException e) {
+        LOG.warn("cannot decrypt a maintenance page: {}", e.getMessage());
+      }
+    }
   }
 
   private static boolean usesHttp01(ClusterState state, String host) {

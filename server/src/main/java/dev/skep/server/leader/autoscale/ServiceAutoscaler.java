@@ -50,7 +50,9 @@ final class ServiceAutoscaler {
   /** Performs one round. It writes only to scale the service or to report a new problem. */
   void run(Service service, ServiceSpec spec, List<Task> serving, ObservedLoad load, Instant now)
       throws InterruptedException {
-    AutoscaleDecision next = AutoscalePlanner.plan(spec, serving, load, decision, now);
+    boolean routeSuspended = context.state().suspendedRoutes(spec).findAny().isPresent();
+    AutoscaleDecision next =
+        AutoscalePlanner.plan(spec, serving, load, routeSuspended, decision, now);
     Optional<String> rejected =
         next.desired() == next.current() ? Optional.empty() : scale(service, next);
     record(next, rejected, now);

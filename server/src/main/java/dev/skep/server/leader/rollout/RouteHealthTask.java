@@ -72,7 +72,11 @@ public final class RouteHealthTask implements LeaderTask<RouteHealthTask.Scope> 
     return switch (change) {
       case Change.Updated(Task before, Task after) ->
           !before.isServing() && after.isServing() && hasRoutes(state, after.service());
-      // The proxy is removed after the last route.
+      // The new revision may have lost the cluster's last route.
+      case Change.Updated(Service before, Service after)
+          when !before.revision().equals(after.revision())
+              && state.routedHosts().findAny().isEmpty() ->
+          true;
       default ->
           change.resource() instanceof Service service
               && (hasRoutes(state, service.id())

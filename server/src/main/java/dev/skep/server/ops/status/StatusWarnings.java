@@ -57,6 +57,9 @@ final class StatusWarnings {
   /** Maximum number of services for each warning about placement, for the same reason. */
   private static final int MAX_MISPLACED_SERVICES = 10;
 
+  /** Maximum number of suspended hosts to report, for the same reason. */
+  private static final int MAX_SUSPENDED_HOSTS = 10;
+
   private StatusWarnings() {}
 
   static List<Warning> of(ClusterHealth health, NodeChecks checks) {
@@ -64,6 +67,7 @@ final class StatusWarnings {
     return Stream.of(
             stateSize(state),
             failovers(state),
+            suspendedHosts(state),
             abandonedSnapshots(state),
             unmountedVolumes(state),
             backups(state),
@@ -86,6 +90,15 @@ final class StatusWarnings {
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
+  }
+
+  /** Hosts without routes come first, because the list of routes does not show them. */
+  private static Stream<Warning> suspendedHosts(ClusterState state) {
+    return state
+        .suspensions()
+        .sorted(Comparator.comparing(it -> !state.routes(it.host()).isEmpty()))
+        .limit(MAX_SUSPENDED_HOSTS)
+        .map(it -> Warning.of(WarningReason.ROUTE_SUSPENDED, it.describe()));
   }
 
   /** Reports one task of each service that keeps running against a placement rule. */

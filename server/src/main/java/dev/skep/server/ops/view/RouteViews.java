@@ -61,7 +61,11 @@ public final class RouteViews {
         issued.map(Issued::notAfter).orElse(null),
         condition.state(),
         condition.reason() == HealthReason.READY ? "" : condition.reason().wireName(),
-        condition.message(),
+        state
+            .suspension(route.host())
+            .filter(_ -> condition.reason() != HealthReason.SUSPENDED)
+            .map(it -> condition.message() + "; " + it.describe())
+            .orElse(condition.message()),
         null);
   }
 }

@@ -152,6 +152,7 @@ public final class RealCluster implements AutoCloseable {
     Host manager = host(1);
     await("all nodes to be ready", () -> countNodes(manager, "Ready") == bed.hosts().size());
     setMissedHeartbeats(DEFAULT_MISSED_HEARTBEATS);
+    deleteIngress();
     await(
         "all stacks and services to be removed",
         () -> removeAll(manager, "stack", "{{.Name}}") && removeAll(manager, "service", "{{.ID}}"));
@@ -167,6 +168,15 @@ public final class RealCluster implements AutoCloseable {
     await(
         "all nodes to accept tasks",
         () -> !skep(manager, "node", "ls", "-o", "json").orThrow().stdout().contains("flapping"));
+  }
+
+  /** Deletes the Ingress, if there is one, because it keeps the proxy running. */
+  void deleteIngress() throws IOException {
+    Path file =
+        Files.writeString(
+            host(1).directory().resolve("ingress.yml"),
+            "{apiVersion: skep.dev/v1, kind: Ingress, metadata: {name: default}}");
+    skep(host(1), "delete", "-f", file.toString()).orThrow();
   }
 
   /** Requests the removal of all objects of a kind, and returns true if there were none. */

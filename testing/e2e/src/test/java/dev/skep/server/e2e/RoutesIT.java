@@ -55,7 +55,7 @@ class RoutesIT {
   @Test
   @Order(1)
   void applyLeadsToVerifiedHttpsOnEveryNodeWithOneOrder() {
-    assertThat(routes.proxies()).isEmpty();
+    cluster.await("proxies without routes", () -> routes.proxies().size() == routes.nodes().size());
     routes.deployChat(List.of());
 
     assertThat(routes.deployShop(1, "start-first").stdout()).contains(SHOP);
@@ -126,6 +126,50 @@ class RoutesIT {
       server.exec("ip", "address", "del", "fd87::1/64", "dev", "eth0").orThrow();
       client.exec("ip", "address", "del", "fd87::2/64", "dev", "eth0").orThrow();
     }
+  }
+
+  @Test
+  @Order(4)
+  void everyNodeFollowsASuspensionWhenTheCommandReturns() {
+    String url = "https://wiki.internal";
+    String stack =
+        """
+        services:
+          web:
+            image: ${ECHO_IMAGE}
+            x-skep: {routes: [{host: wiki.internal, port: 8000, maintenance_page: page}]}
+        configs: {page: {content: Back soon}}
+        """;
+    routes.apply("wiki", stack).orThrow();
+    routes.awaitOnAllNodes(url, _ -> true);
+
+    routes.skep("route", "suspend", "wiki.internal").orThrow();
+    assertThat(bodies(url)).containsOnly("Back soon");
+    assertThat(routes.status(url)).contains("suspended");
+
+    routes.skep("route", "resume", "wiki.internal").orThrow();
+    assertThat(bodies(url)).allMatch(body -> body.contains("GET /"));
+
+    routes
+        .skep(
+            "route", "suspend", "wiki.internal", "--allow", String.valueOf(cluster.bed().gateway()))
+        .orThrow();
+    assertThat(bodies(url)).allMatch(body -> body.contains("GET /"));
+
+    routes.skep("stack", "rm", "wiki").orThrow();
+    routes.skep("route", "suspend", "wiki.internal").orThrow();
+    assertThat(bodies(url)).containsOnly("503 down for maintenance\n");
+    routes.skep("route", "resume", "wiki.internal").orThrow();
+  }
+
+  private static List<String> bodies(String url) {
+    List<String> bodies = new ArrayList<>();
+    for (Host node : routes.nodes()) {
+      try (RouteClient client = routes.newClient(node, HttpVersion.HTTP_2)) {
+        bodies.add(client.send(url, Map.of()).await().body());
+      }
+    }
+    return bodies;
   }
 
   private static String curl(Host host, String... arguments) {
@@ -294,7 +338,7 @@ class RoutesIT {
 
   @Test
   @Order(10)
-  void removingLastRouteRemovesProxyAndItsFiles() {
+  void removingLastRouteRemovesProxyAndItsFiles() throws IOException {
     Host host = cluster.host(1);
     String format = "{{range .Mounts}}{{println .Source}}{{end}}";
     List<String> mounts =
@@ -310,6 +354,7 @@ class RoutesIT {
     cluster.await("the copies on disk", () -> routes.persistentCopies() == routes.nodes().size());
 
     routes.skep("stack", "rm", "shop", "chat", "bad").orThrow();
+    cluster.deleteIngress();
 
     cluster.await("the removal of the copies", () -> routes.persistentCopies() == 0);
     cluster.await("the proxies to stop", () -> routes.proxies().isEmpty());
@@ -331,6 +376,7 @@ class RoutesIT {
     try {
       cluster.await("the other server", () -> listensOnHttpsPort(occupied));
 
+      routes.applyIngress("PROXY_IMAGE");
       routes.deployChat(List.of());
 
       awaitProblem("chat.internal", "degraded \\(PortUnavailable\\).*port 443 on node-2;.*");

@@ -157,6 +157,8 @@ class WritersTest {
           "FloatingAddress.routerId",
           "FloatingAddress.generation",
           "FloatingAddress.restoredAt",
+          "Ingress.startsProxy",
+          "RouteSuspension.allow",
           "RouteCertificate.issued",
           "RouteCertificate.order",
           "RouteCertificate.failure",
