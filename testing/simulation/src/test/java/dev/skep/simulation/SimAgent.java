@@ -464,6 +464,10 @@ final class SimAgent {
     }
   }
 
+  boolean hasSession() {
+    return established && session != null && session.isPeerResponsive();
+  }
+
   /** Returns whether the image of an update is being pulled. */
   boolean isPulling() {
     return images.isPulling();

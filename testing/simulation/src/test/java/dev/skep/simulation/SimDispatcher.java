@@ -350,8 +350,8 @@ final class SimDispatcher {
   }
 
   /**
-   * Returns a node's description with its current volumes and disks, as if each heartbeat listed
-   * them.
+   * Returns a node's description with its current volumes, disks and network status, as if each
+   * heartbeat listed them.
    */
   private Node.Description withCurrentVolumes(Id node, NodeObservation known) {
     return world
@@ -360,6 +360,7 @@ final class SimDispatcher {
             known
                 .description()
                 .withVolumes(host.engine().inventory())
+                .withNetwork(host.description().network())
                 .withDiskPressure(host.description().diskPressure()))
         .orElse(known.description());
   }

@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.List;
@@ -23,6 +24,7 @@ final class SimHost {
   private final TreeMap<Id, AssignedTask> cache = new TreeMap<>();
   private boolean member;
   private @Nullable DiskPressure diskPressure;
+  private @Nullable NodeNetworkStatus networkStatus;
   private List<String> devices = List.of();
   private boolean up = true;
   private long clockOffset;
@@ -44,7 +46,10 @@ final class SimHost {
 
   Node.Description description() {
     Node.Description current =
-        description.withVolumes(engine.inventory()).withDiskPressure(diskPressure);
+        description
+            .withVolumes(engine.inventory())
+            .withDiskPressure(diskPressure)
+            .withNetwork(networkStatus);
     return devices.isEmpty()
         ? current
         : current
@@ -106,6 +111,15 @@ final class SimHost {
     return up && agent != null && agent.isResponsive();
   }
 
+  boolean hasSession() {
+    return isAgentResponsive() && agentState != null && agentState.hasSession();
+  }
+
+  /** Sets the status that the current agent process reports. */
+  void setNetworkStatus(NodeNetworkStatus status) {
+    networkStatus = status;
+  }
+
   boolean hasAgent() {
     return agent != null;
   }
@@ -146,6 +160,7 @@ final class SimHost {
   void stopAgent() {
     if (agent != null) {
       agent.kill();
+      networkStatus = null;
       agent = null;
       agentState = null;
     }
