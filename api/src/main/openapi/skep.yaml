@@ -6915,8 +6915,8 @@ components:
           type: string
           description: >-
             `serving` if the node receives the clients, `unready` for an active candidate that is not ready, or `idle`.
-            A leaving node that still receives clients is `moving`, `blocked` by a failed hook, or `stranded` without a
-            successor.
+            A leaving node that still receives clients is `moving`, `blocked` by a problem of its successor, or
+            `stranded` without one.
         message:
           type: string
           description: A description of the state.

@@ -116,7 +116,7 @@ public final class DrainCheck implements WaitCheck<NodeView> {
       return new WaitStatus.Failed<>(
           describe(
               "cannot be drained until "
-                  + (hasFailedHook()
+                  + (hasBlockedAddress()
                       ? "its floating addresses have moved"
                       : "the replacements of its tasks are scheduled")),
           true);
@@ -171,7 +171,7 @@ public final class DrainCheck implements WaitCheck<NodeView> {
         .map(it -> "no other node is ready to take floating address " + it.name());
   }
 
-  private boolean hasFailedHook() {
+  private boolean hasBlockedAddress() {
     return addresses.stream().anyMatch(it -> it.state().equals(NodeView.Address.BLOCKED));
   }
 
@@ -272,8 +272,8 @@ public final class DrainCheck implements WaitCheck<NodeView> {
             .map(task -> "\n  " + task.line())
             .collect(Collectors.joining());
     String hint =
-        hasFailedHook()
-            ? "\nFix the onMove hook. The node keeps serving until the hook succeeds."
+        hasBlockedAddress()
+            ? "\nThe node keeps serving until then. To find the cause, run 'skep describe floatingaddress NAME'."
             : isBlocked()
                 ? "\nMake a suitable node available, or allow the tasks to stop first with 'skep"
                     + " service update --update-order stop-first SERVICE'."

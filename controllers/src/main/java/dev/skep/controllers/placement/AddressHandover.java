@@ -5,12 +5,15 @@ import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.FloatingAddressStatus.Readiness;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.AddressReports.Report;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import java.util.Comparator;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -30,7 +33,7 @@ public record AddressHandover(AddressReports reports, AddressCandidates candidat
         .floatingAddresses()
         .filter(address -> receivesClients(address, node))
         .map(address -> of(state, address))
-        .anyMatch(it -> it.candidates.isLeaving(node) && it.successors().findAny().isPresent());
+        .anyMatch(it -> it.candidates.isLeaving(node) && it.successorOf(node).isPresent());
   }
 
   /** Returns whether a task is the running proxy of a node that must keep serving. */
@@ -65,5 +68,29 @@ public record AddressHandover(AddressReports reports, AddressCandidates candidat
     return reports.reports().stream()
         .filter(it -> it.status().holding() || it.status().readiness() == Readiness.READY)
         .filter(it -> !candidates.isLeaving(it.node()));
+  }
+
+  /**
+   * Returns the node for which a leaving node waits. A node that still serves also waits for one
+   * that is not ready yet, such as the node that was drained before it.
+   */
+  public Optional<Report> successorOf(Node node) {
+    boolean serves =
+        reports
+            .from(node.id())
+            .filter(it -> it.status().readiness().compareTo(Readiness.LEAVING) >= 0)
+            .isPresent();
+    return successors()
+        .max(Comparator.comparing(it -> it.status().holding()))
+        .or(() ->
+            reports.reports().stream()
+                .filter(
+                    it -> serves && !candidates.isLeaving(it.node()) && isRecovering(it.status()))
+                .findFirst());
+  }
+
+  private static boolean isRecovering(FloatingAddressStatus status) {
+    return status.readiness() != Readiness.UNABLE
+        || (status.problem() != null && status.problem().is(ReasonCode.ADDRESS_PROBING));
   }
 }

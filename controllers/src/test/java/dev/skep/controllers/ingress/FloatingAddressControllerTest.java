@@ -148,6 +148,18 @@ class FloatingAddressControllerTest {
   }
 
   @Test
+  void oldProxyAlsoWaitsForASuccessorThatIsNotReadyYet() {
+    startProxy();
+    cluster
+        .reportAddress("b", "x", it -> it.withReadiness(Readiness.DEGRADED))
+        .node("a", Node.Availability.DRAIN);
+    assertThat(keepsProxy("a")).isTrue();
+
+    cluster.reportAddress("b", "x", it -> it.withReadiness(Readiness.UNABLE));
+    assertThat(keepsProxy("a")).isFalse();
+  }
+
+  @Test
   void shutdownOfAllNodesDoesNotWait() {
     startProxy();
     cluster.node("a", Node.Departure.Kind.SHUTDOWN).node("b", Node.Departure.Kind.SHUTDOWN);

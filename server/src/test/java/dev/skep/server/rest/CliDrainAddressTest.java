@@ -90,7 +90,7 @@ class CliDrainAddressTest {
                 .withHook(HookState.FAILED)
                 .withHookFailure(ReasonCode.MOVE_HOOK_FAILED.of("exit code 1")));
     assertThat(hosts.run(3, "node drain node-2"))
-        .contains("moving to node-3", "exit code 1", "Fix the onMove hook");
+        .contains("moving to node-3", "exit code 1", "keeps serving");
 
     report(standby, ESTABLISHED);
     hosts.run(0, "node drain node-2");

@@ -133,7 +133,7 @@ public record NodeView(
     /** The node is leaving, and serves until another node has taken over. */
     public static final String MOVING = "moving";
 
-    /** The node is leaving, but the hook of the new holder has failed. */
+    /** The node is leaving, but its successor is not ready, or the hook has failed there. */
     public static final String BLOCKED = "blocked";
 
     /** The node is leaving, but no other node can take the address. */

@@ -24,7 +24,8 @@ final class MaintenanceOptions {
   @Option(
       names = "--ignore",
       paramLabel = "NAME",
-      description = "Service, volume, backup or node that need not be healthy or idle (repeatable)")
+      description =
+          "Service, volume, backup, floating address or node that need not be healthy or idle (repeatable)")
   private List<String> ignored = new ArrayList<>();
 
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();

@@ -11,7 +11,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.NodeView.Address;
 import dev.skep.controllers.placement.AddressCandidates;
 import dev.skep.controllers.placement.AddressHandover;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,7 @@ final class NodeAddressViews {
     Optional<FloatingAddressStatus> status = reports.from(node.id()).map(Report::status);
     if (candidates.isLeaving(node)) {
       if (serving) {
-        return describeMove(handover, name);
+        return describeMove(name, handover.successorOf(node));
       }
     } else if (node.availability() == Node.Availability.ACTIVE
         && status.filter(it -> it.readiness() == Readiness.READY).isEmpty()
@@ -55,15 +54,18 @@ final class NodeAddressViews {
         "held by " + reports.holder().map(it -> it.node().meta().name()).orElse("no node"));
   }
 
-  private static Address describeMove(AddressHandover handover, String name) {
-    Optional<Report> next =
-        handover.successors().max(Comparator.comparing(it -> it.status().holding()));
+  private static Address describeMove(String name, Optional<Report> next) {
     if (next.isEmpty()) {
       return new Address(name, Address.STRANDED, "no other node is ready to take it");
     }
     FloatingAddressStatus status = next.get().status();
     if (!status.holding()) {
-      return new Address(name, Address.MOVING, "waiting for another node to take it");
+      return status.readiness() == Readiness.READY
+          ? new Address(name, Address.MOVING, "waiting for another node to take it")
+          : new Address(
+              name,
+              Address.BLOCKED,
+              "waiting for " + next.get().node().meta().name() + " to become ready");
     }
     String moving = "moving to " + next.get().node().meta().name();
     @Nullable Reason failure = status.hookFailure();
