@@ -171,7 +171,7 @@ class FloatingAddressSimulationTest implements FeatureSimulation {
       return all;
     }
 
-    /** The proxy is the only task. It receives no connections once it is meant to stop. */
+    /** The proxy is the only task. It receives no connections after it is marked for shutdown. */
     private boolean serves(SimHost host) {
       return host.isUp()
           && (!hasProxy
