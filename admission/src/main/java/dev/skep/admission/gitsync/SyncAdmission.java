@@ -63,7 +63,10 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
     CommitServices services =
         new CommitServices(
             new ClusterHealth(state, request.receivedAt()), source, manifests.changes(), written);
-    boolean converged = services.awaited().isEmpty() && services.monitored().isEmpty();
+    boolean converged =
+        services.awaited().isEmpty()
+            && services.monitored().isEmpty()
+            && manifests.changes().stream().noneMatch(it -> it.kind() == Kind.FLOATINGADDRESS);
     GitSync sync =
         newSync(request, converged ? RolloutOutcome.CONVERGED : RolloutOutcome.PROGRESSING)
             .withDigest(digest)

@@ -7,11 +7,17 @@ import static dev.skep.api.model.RolloutOutcome.ROLLED_BACK;
 import static dev.skep.api.model.RolloutOutcome.SUPERSEDED;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.FloatingAddressView;
+import dev.skep.api.wire.rest.HealthView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -65,11 +71,31 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
               .of(find(health, sync.monitored()), sync.monitor());
     }
     if (progress.outcome == CONVERGED) {
+      progress = ofAddresses(health, source, overdue);
+    }
+    if (progress.outcome == CONVERGED) {
       List<Service> changed =
           find(health, sync.services()).stream().map(AppliedService::service).toList();
       return new RolloutProgress(CONVERGED, String.join("; ", health.warningsOf(changed)));
     }
     return progress.after(recorded, sync.message());
+  }
+
+  /** As in {@code skep apply --wait}, the floating addresses of the source must serve clients. */
+  private static RolloutProgress ofAddresses(
+      ClusterHealth health, GitSource source, boolean overdue) {
+    ClusterState state = health.state();
+    Optional<ApplySet> set = state.idByName(Kind.SET, source.spec().set()).flatMap(state::applySet);
+    for (FloatingAddress address : state.floatingAddresses().toList()) {
+      HealthView condition = health.of(address);
+      if (!FloatingAddressView.isServing(condition)
+          && set.flatMap(it -> it.member(address.kind(), address.id())).isPresent()) {
+        return new RolloutProgress(
+            overdue && condition.is(HealthView.DEGRADED) ? FAILED : PROGRESSING,
+            "floating address " + address.meta().name() + ": " + condition.message());
+      }
+    }
+    return DONE;
   }
 
   /** Returns whether the status of a stack's latest revision can still change. */

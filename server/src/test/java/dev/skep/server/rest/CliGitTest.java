@@ -27,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -870,5 +871,24 @@ class CliGitTest {
         .hasLineCount(2)
         .contains(
             "variables A, B, HOST are not set", "without HOST", "prod will try the next commit");
+  }
+
+  @Test
+  void floatingAddressNeedsAnAdminSourceAndConvergesWhenANodeHoldsIt() {
+    push("shop", "web:1");
+    follow("prod", "--interval=1s");
+    String commit =
+        repository
+            .write(
+                "front.yml",
+                "{apiVersion: skep.dev/v1, kind: FloatingAddress, metadata: {name: front}, spec: {address: 192.168.77.50}}")
+            .push("Add an address");
+
+    awaitStatus("prod", "floating address front: waiting for a node");
+    cli.manager().reportAddresses(InMemoryManager.SELF, it -> it.withHeldSince(Instant.EPOCH));
+    cli.manager().reportAddresses(InMemoryManager.OTHER, it -> it);
+
+    assertThat(waitFor("prod", commit).out()).contains("converged");
+    assertThat(add("team", repository.httpUrl(), "--stack=shop*").err()).contains("admin role");
   }
 }

@@ -10,6 +10,7 @@ import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.RolloutOutcome;
@@ -18,6 +19,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
@@ -592,6 +594,22 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   public void reportNetwork(Id node, NodeNetworkStatus status) {
     Observations.NodeObservation before = Objects.requireNonNull(observations.get(node));
     observe(node, before.withDescription(before.description().withNetwork(status)));
+  }
+
+  /** Makes a node report on the current spec of each floating address. The default is a standby. */
+  void reportAddresses(Id node, UnaryOperator<FloatingAddressStatus> change) {
+    ClusterState state = store.state();
+    reportNetwork(
+        node,
+        NodeNetworkStatus.healthy(1500)
+            .withFloatingAddresses(
+                state
+                    .floatingAddresses()
+                    .map(it ->
+                        FloatingAddressStatus.ready(it.id(), AddressReports.versionOf(state, it)))
+                    .map(change)
+                    .toList()));
+    skipTime(Duration.ZERO);
   }
 
   /** Makes a node report disk pressure, or its end if the argument is null. */
