@@ -19,6 +19,7 @@ import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
@@ -409,5 +410,21 @@ class AlertPlannerTest {
     }
     assertThat(run(600)).containsExactly("NOTICE ClusterForced");
     assertThat(received.getFirst().objects()).hasSize(2);
+  }
+
+  @Test
+  void lostNodeExplainsAMissingStandbyButNotAnAddressWithoutAHolder() {
+    cluster.floatingAddress("front", spec -> spec);
+    cluster.reportNetwork(
+        "c",
+        it ->
+            it.withFloatingAddresses(List.of(FloatingAddressStatus.ready(Samples.id("front"), 1))));
+    Problem node = fail("c");
+
+    assertThat(
+            run(300, node, degraded("floatingaddress", "front", HealthReason.FAILOVER_UNAVAILABLE)))
+        .containsExactly("FIRING Down");
+    assertThat(run(300, node, degraded("floatingaddress", "front", HealthReason.NO_HOLDER)))
+        .containsExactly("FIRING NoHolder");
   }
 }

@@ -95,4 +95,13 @@ class SubnetPoolTest {
     assertThat(fixture.state().waitReason(Samples.id("beyond")).map(Reason::code))
         .contains("SubnetsExhausted");
   }
+
+  @Test
+  void skipsTheSubnetsOfFloatingAddresses() {
+    fixture.floatingAddress("first", spec -> spec.withAddress("10.0.0.50"));
+    fixture.floatingAddress("second", spec -> spec.withAddress("10.0.2.50"));
+
+    assertThat(allocate("ingress", false)).isEqualTo("10.0.1.0/24");
+    assertThat(allocate("web", false)).isEqualTo("10.0.3.0/24");
+  }
 }

@@ -56,7 +56,7 @@ class ClusterTutorialIT {
       // minimal.
       assertThat(hosts.ann("skep status").text())
           .doesNotContainPattern(
-              "Warning \\((?!NoAlertDestination|NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
+              "Warning \\((?!NoAlertDestination|NoFloatingAddress|NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
       run(hosts, "runbooks/disk-full.md", "");
       run(hosts, "runbooks/inspect-snapshot.md", "");
       investigateCrash(hosts);
