@@ -147,7 +147,7 @@ final class NodeOutage {
               && BackupTargets.of(state, backup.spec()).stream()
                   .flatMap(target -> BackupTargets.locate(state, target).stream())
                   .anyMatch(it -> it.id().equals(node.id()));
-      // An address without a holder is an outage of its own, which maintenance must not delay.
+      // An address without a holder is a separate outage, which maintenance must not delay.
       case FloatingAddress address ->
           health.is(HealthReason.FAILOVER_UNAVAILABLE)
               && node.floatingAddress(address.id()).isPresent();
