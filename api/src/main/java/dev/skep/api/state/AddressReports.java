@@ -24,7 +24,12 @@ import java.util.Optional;
 public record AddressReports(FloatingAddress address, long version, List<Report> reports) {
 
   /** The status of the address on one node. */
-  public record Report(Node node, FloatingAddressStatus status) {}
+  public record Report(Node node, FloatingAddressStatus status) {
+    /** Returns whether the node is ready and has a session with the current leader. */
+    public boolean isConnected() {
+      return node.status().state() == Node.State.READY;
+    }
+  }
 
   /** Collects the reports about an address. */
   public static AddressReports of(ClusterState state, FloatingAddress address) {
@@ -53,19 +58,21 @@ public record AddressReports(FloatingAddress address, long version, List<Report>
   }
 
   /**
-   * Returns the nodes that claim the address, most recent first. A failed holder cannot withdraw
-   * its claim, so it remains in the list until it is marked down.
+   * Returns the nodes that claim the address, with the connected ones first, and then the most
+   * recent. A failed holder cannot withdraw its claim, so it remains in the list until it is marked
+   * down.
    */
   public List<Report> holders() {
     return reports.stream()
         .filter(report -> report.status().holding())
         .sorted(
-            Comparator.comparing((Report it) -> Objects.requireNonNull(it.status().heldSince()))
+            Comparator.comparing(Report::isConnected)
+                .thenComparing(it -> Objects.requireNonNull(it.status().heldSince()))
                 .reversed())
         .toList();
   }
 
-  /** Returns the node that took the address most recently, or empty if no node claims it. */
+  /** Returns the first of the {@link #holders}, or empty if no node claims it. */
   public Optional<Report> holder() {
     return holders().stream().findFirst();
   }

@@ -107,7 +107,7 @@ public final class FloatingAddressHealth {
   private Optional<HealthView> rivals(Instant since, boolean settling) {
     List<String> names =
         reports.holders().stream()
-            .filter(FloatingAddressHealth::isConnected)
+            .filter(Report::isConnected)
             .map(FloatingAddressHealth::name)
             .toList();
     if (names.size() < 2) {
@@ -145,7 +145,7 @@ public final class FloatingAddressHealth {
               HealthReason.HOLDER_DEGRADED,
               "held by " + describe(holder, status.problem()),
               since));
-    } else if (!isConnected(holder)) {
+    } else if (!holder.isConnected()) {
       return Optional.of(
           HealthView.progressing(
               HealthReason.WAITING_FOR_NODE,
@@ -252,7 +252,7 @@ public final class FloatingAddressHealth {
     } else if (report == null || !reports.isCurrent(report)) {
       return new FloatingAddressView.Candidate(
           name, "unknown", "", "the node has not reported on the current spec");
-    } else if (!isConnected(report) && report.status().readiness() == Readiness.READY) {
+    } else if (!report.isConnected() && report.status().readiness() == Readiness.READY) {
       return new FloatingAddressView.Candidate(name, "unknown", "", "the node is not connected");
     }
     FloatingAddressStatus status = report.status();
@@ -283,10 +283,6 @@ public final class FloatingAddressHealth {
             .findFirst()
             .map(it -> "the node does not satisfy the constraint " + it.text())
         : Optional.of("the node is not in the backup from which the cluster was restored");
-  }
-
-  private static boolean isConnected(Report report) {
-    return report.node().status().state() == Node.State.READY;
   }
 
   private static boolean has(Report report, ReasonCode code) {

@@ -143,4 +143,13 @@ class FloatingAddressHealthTest {
     assertThat(status.toString()).hasSizeLessThan(500);
     assertThat(status.withHook(HookState.NONE)).isEqualTo(status);
   }
+
+  @Test
+  void disconnectedNodeWithAFastClockDoesNotHideTheHolder() {
+    report("a", ready().withHeldSince(cluster.now().plusSeconds(3600)));
+    cluster.node("a", Node.State.DISCONNECTED);
+    report("b", holding());
+
+    assertThat(health()).contains("held by node b");
+  }
 }
