@@ -130,7 +130,7 @@ class MoveHookIT {
     assertThat(manager.exec("sh", "-c", fileSystems, RIGHT_KEY, data).text()).isEqualTo("tmpfs");
     assertThat(skep(manager, "image", "rm", image).stderr()).contains("floatingaddress/slow");
 
-    skep(manager, "delete", "floatingaddress", "slow").orThrow();
+    skep(manager, "delete", "-f", manifestFile().toString()).orThrow();
     cluster.await("the hook to end", () -> manager.docker(list).orThrow().text().isEmpty());
   }
 
@@ -155,6 +155,18 @@ class MoveHookIT {
 
   @Test
   @Order(4)
+  void drainReturnsAfterTheRecordHasMoved() {
+    for (Host holder : List.of(manager, worker)) {
+      skep(manager, "node", "drain", holder.name()).orThrow();
+      assertThat(knot.lookUp("www.example.com")).isEqualTo(cluster.otherThan(holder).address());
+
+      skep(manager, "node", "update", "--availability=active", holder.name()).orThrow();
+      awaitStatus("\"ready\"");
+    }
+  }
+
+  @Test
+  @Order(5)
   void recordFollowsAPowerLossWithoutAManagerOrARegistry() {
     cluster.bed().registry().orElseThrow().host().cutLink();
     cluster.daemon(worker).kill();
@@ -165,9 +177,13 @@ class MoveHookIT {
   }
 
   private static void apply(String manifest, String... flags) throws IOException {
-    Path file = Files.writeString(manager.directory().resolve("address.yml"), manifest);
+    Path file = Files.writeString(manifestFile(), manifest);
     Stream<String> command = Stream.of("apply", "-f", file.toString());
     skep(manager, Stream.concat(command, Stream.of(flags)).toArray(String[]::new)).orThrow();
+  }
+
+  private static Path manifestFile() {
+    return manager.directory().resolve("address.yml");
   }
 
   private static String status() {
