@@ -136,7 +136,8 @@ public final class Keepalived implements AddressElection {
       leaveElections();
       return;
     }
-    if (events == null) {
+    if (events == null || !Files.exists(files.script())) {
+      close();
       files.create();
       watchEvents();
       lastProgress = clock;
@@ -201,7 +202,7 @@ public final class Keepalived implements AddressElection {
     }
     configured = joined;
     writePriorities();
-    String config = KeepalivedConfig.render(files, transport, joined);
+    String config = KeepalivedConfig.render(files, KeepalivedProcess.shell(), transport, joined);
     if (!config.equals(loaded)) {
       RuntimeFiles.replace(files.config(), config);
       if (program.isPresent()) {

@@ -6,6 +6,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.AddressPriority;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -30,7 +31,6 @@ final class KeepalivedConfig {
   private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F:.]+");
   private static final Pattern INTERFACE = Pattern.compile("\\w[\\w.+@-]*");
 
-  /** With {@code init_fail}, a node whose script cannot set lifetimes never gets an address. */
   private static final String GLOBAL =
       """
       global_defs {
@@ -38,7 +38,6 @@ final class KeepalivedConfig {
         script_user root
         dynamic_interfaces
         max_auto_priority -1
-        vrrp_priority -20
         vrrp_version 3
         vrrp_higher_prio_send_advert true
         vrrp_garp_master_repeat 2
@@ -48,12 +47,14 @@ final class KeepalivedConfig {
         vrrp_garp_lower_prio_delay 1
       }
       vrrp_script tick {
-        script "/bin/sh '%s' tick"
+        script "%s tick"
         interval 1
         timeout 3
         rise 1
         fall 3
-        init_fail
+      }
+      track_file disabled {
+        file "%s"
       }
       """;
 
@@ -77,12 +78,13 @@ final class KeepalivedConfig {
         }
         track_file {
           priority-%1$s weight 1
+          disabled weight 0
         }
         track_script {
           tick
         }
-        notify "/bin/sh '%7$s' changed"
-        notify_master_rx_lower_pri "/bin/sh '%7$s' met %1$s"
+        notify "%7$s changed"
+        notify_master_rx_lower_pri "%7$s met %1$s"
       %8$s}
       """;
 
@@ -118,9 +120,10 @@ final class KeepalivedConfig {
 
   /** Returns the configuration, which does not depend on the priorities. */
   static String render(
-      RuntimeFiles files, InterfaceAddress transport, List<VrrpInstance> instances) {
+      RuntimeFiles files, Path shell, InterfaceAddress transport, List<VrrpInstance> instances) {
+    String script = shell + " '" + files.script() + "'";
     StringBuilder config =
-        new StringBuilder(header(transport)).append(GLOBAL.formatted(files.script()));
+        new StringBuilder(header(transport)).append(GLOBAL.formatted(script, files.disabled()));
     for (VrrpInstance instance : instances) {
       List<Ipv4> peers = instance.peers().isEmpty() ? List.of(NO_PEER) : instance.peers();
       config.append(
@@ -131,7 +134,7 @@ final class KeepalivedConfig {
               transport.address(),
               peers.stream().sorted().map(Ipv4::toString).collect(Collectors.joining("\n    ")),
               marker(instance),
-              files.script(),
+              script,
               instance.address().isEmpty()
                   ? ""
                   : FLOATING_ADDRESS.formatted(

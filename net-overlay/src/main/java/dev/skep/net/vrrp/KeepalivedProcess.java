@@ -49,6 +49,11 @@ final class KeepalivedProcess {
         .findFirst();
   }
 
+  /** Returns the shell. keepalived 2.3 rejects a program whose directory is a symbolic link. */
+  static Path shell() throws IOException {
+    return Path.of("/bin").toRealPath().resolve("sh");
+  }
+
   boolean isRunning() {
     return parent().isPresent();
   }
@@ -57,8 +62,10 @@ final class KeepalivedProcess {
     if (Files.exists(files.log())) {
       Files.move(files.log(), Path.of(files.log() + ".1"), StandardCopyOption.ATOMIC_MOVE);
     }
+    RuntimeFiles.writeNumber(files.disabled(), 1);
+    // Unlike keepalived's own priority setting, nice also applies to the script.
     String command =
-        ("cd /; exec %s --vrrp --dont-fork --no-syslog --log-console"
+        ("cd /; exec nice -n -20 %s --vrrp --dont-fork --no-syslog --log-console"
                 + " --use-file %s --pid %s --vrrp_pid %s < /dev/null >> %s 2>&1")
             .formatted(
                 quote(program),
@@ -90,7 +97,7 @@ final class KeepalivedProcess {
     if (Files.exists(files.instances())) {
       IsolatedCommand release =
           new IsolatedCommand(
-              Path.of("/bin/sh"),
+              shell(),
               List.of(files.script().toString(), "release"),
               RELEASE_TIMEOUT,
               MAX_OUTPUT_BYTES);

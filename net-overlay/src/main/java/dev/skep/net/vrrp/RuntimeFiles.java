@@ -39,6 +39,15 @@ record RuntimeFiles(Path directory) {
     return directory.resolve("priority-" + routerId);
   }
 
+  /**
+   * A flag that disables all instances until the script clears it, so that no address stays without
+   * a lifetime. keepalived itself ignores a script that it cannot start; see
+   * findings/keepalived-passes-a-check-that-never-ran.sh.
+   */
+  Path disabled() {
+    return directory.resolve("disabled");
+  }
+
   /** The host's uptime in seconds when keepalived last ran the script. */
   Path tick() {
     return directory.resolve("tick");

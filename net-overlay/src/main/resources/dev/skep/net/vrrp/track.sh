@@ -18,6 +18,12 @@ restarting=3
 failed=60
 max_log_bytes=262144
 
+# A file that is overwritten in place is never empty.
+write_number() {
+  [ -e "$1" ] && read -r current < "$1" && [ "$current" = "$2" ] && return
+  printf '%-11s\n' "$2" 1<> "$1"
+}
+
 read_markers() {
   markers=$(ip -4 -oneline address show dev skep-vrrp)
 }
@@ -46,8 +52,7 @@ select_priority() {
   [ $((now - heartbeat)) -le $restarting ] || shift 2
   [ $((now - heartbeat)) -le $failed ] || shift 2
   ! holds || shift
-  read -r current < "priority-$id"
-  [ "$current" = "$1" ] || printf '%-11s\n' "$1" 1<> "priority-$id"
+  write_number "priority-$id" "$1"
 }
 
 if [ "$1" = met ]; then
@@ -72,7 +77,8 @@ done < instances
 case $1 in
   changed) : > events/changed ;;
   tick)
-    printf '%-11s\n' "$now" 1<> tick
+    write_number tick "$now"
+    write_number disabled 0
     if [ $((now % 5)) = 0 ] && [ "$(wc -c < keepalived.log)" -gt $max_log_bytes ]; then
       tail -c $max_log_bytes keepalived.log > keepalived.log.1
       true > keepalived.log

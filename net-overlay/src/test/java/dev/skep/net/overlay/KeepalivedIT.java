@@ -39,6 +39,7 @@ class KeepalivedIT {
   @BeforeAll
   static void installKeepalived() {
     Prerequisites.requireRoot("a network namespace");
+    Prerequisites.ensureForFloatingAddresses();
   }
 
   @BeforeEach
@@ -332,6 +333,22 @@ class KeepalivedIT {
     continually(ELECTION.multipliedBy(2), () -> nodes.assertHolder(IPV4, one));
     one.readiness = Readiness.LEAVING;
     nodes.awaitHolder(IPV4, two);
+  }
+
+  @Test
+  void holdsNothingAndReportsAFailureIfTheScriptHasNoEffect() throws Exception {
+    one.assign(List.of());
+    nodes.addresses.add(IPV4);
+    Path script = one.directory.resolve("track.sh");
+    eventually(() -> assertThat(script).exists());
+    Files.writeString(script, "exit 0\n");
+
+    nodes.connect();
+
+    eventually(() -> assertThat(one.failure).startsWith("keepalived is not working"));
+    assertThat(one.changes).hasValue(0);
+    Files.delete(script);
+    nodes.awaitHolder(IPV4, one);
   }
 
   @Test
