@@ -149,6 +149,7 @@ class KeepalivedIT {
     eventually(() -> assertThat(one.has(IPV6)).isFalse());
 
     continually(ELECTION, () -> nodes.assertHolder(IPV4, one));
+    assertThat(one.shell("ip address show dynamic")).contains(IPV4);
     assertThat(one.shell("ip route")).contains("10.98.0.0/24");
     assertThat(two.read("keepalived.log")).doesNotContain("(address-1) Entering MASTER");
     assertThat(one.pids()).isEqualTo(pids);
