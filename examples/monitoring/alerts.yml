@@ -69,6 +69,31 @@ groups:
           summary: "Route {{ $labels.route }} of service {{ $labels.service }} is not ready."
           action: "Run 'skep route ls --service {{ $labels.service }}' to find the cause."
 
+      - alert: FloatingAddressUnavailable
+        expr: max by (name) (skep_floatingaddress_health{state="Degraded", reason=~"NoHolder|HookFailed|HolderDegraded"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Clients may not reach the cluster through floating address {{ $labels.name }}."
+          action: "Run 'skep describe floatingaddress {{ $labels.name }}' to see the state of each node."
+
+      - alert: FloatingAddressDegraded
+        expr: max by (name) (skep_floatingaddress_health{state="Degraded", reason!~"NoHolder|HookFailed|HolderDegraded"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Floating address {{ $labels.name }} needs attention."
+          action: "Run 'skep describe floatingaddress {{ $labels.name }}' to see the state of each node."
+
+      # The nodes export this metric, so the alert also fires without a quorum.
+      - alert: FloatingAddressHolders
+        expr: sum by (name) (skep_floatingaddress_held) != 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Floating address {{ $labels.name }} does not have exactly one holder among the scraped nodes."
+          action: "Run 'skep describe floatingaddress {{ $labels.name }}' to see the state of each node."
+
   - name: nodes
     rules:
       - alert: MetricsMissing

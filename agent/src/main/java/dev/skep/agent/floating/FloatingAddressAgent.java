@@ -6,7 +6,9 @@ import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DataPlane;
 import dev.skep.net.vrrp.AddressElection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -116,6 +118,17 @@ public final class FloatingAddressAgent implements AutoCloseable {
     return outcome.isEmpty() && networks.floatingAddresses().isEmpty()
         ? Optional.of(List.of())
         : outcome.map(Outcome::statuses);
+  }
+
+  /** Returns whether the node holds each address whose status is known, by name. */
+  public synchronized Map<String, Boolean> holdings() {
+    Map<String, Boolean> held = new HashMap<>();
+    for (FloatingAddressStatus status : statuses().orElse(List.of())) {
+      networks.floatingAddresses().stream()
+          .filter(address -> address.id().equals(status.id()))
+          .forEach(address -> held.put(address.name(), status.holding()));
+    }
+    return held;
   }
 
   /**

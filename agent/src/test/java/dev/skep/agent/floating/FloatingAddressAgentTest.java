@@ -82,6 +82,14 @@ class FloatingAddressAgentTest {
   }
 
   @Test
+  void heldAddressIsListedForTheMetrics() {
+    assertThat(agent.holdings()).isEmpty();
+    node.holding = true;
+    hold(networks(SERVING));
+    assertThat(agent.holdings().values()).containsExactly(true);
+  }
+
+  @Test
   void lostOrOutdatedCacheRemovesNothing() {
     node.holding = true;
     agent.guard(node).restore(networks().withFloatingAddresses(List.of()));

@@ -234,6 +234,7 @@ final class LocalAgent implements NodeAgent {
     metrics.attach(agent, usage, network.connections());
     metrics.attachProbes(dataPlane::status);
     metrics.attachProxy(this::traffic);
+    metrics.attachFloatingAddresses(addresses::holdings);
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
         () -> executor.execute(this::sampleUsage), 0, period, TimeUnit.MILLISECONDS);

@@ -123,6 +123,23 @@ public final class AgentMetrics implements AutoCloseable {
     group.addCallback(() -> traffic.get().map(RouteMetrics::of).orElse(List.of()));
   }
 
+  /**
+   * Exports which floating addresses the node holds. The nodes know that even without a leader.
+   *
+   * @param holdings supplies whether each address is held, by name; called on every scrape
+   */
+  public void attachFloatingAddresses(Supplier<Map<String, Boolean>> holdings) {
+    group.addCallback(() -> {
+      GaugeBuilder gauge =
+          new GaugeBuilder(
+              "skep_floatingaddress_held",
+              "Whether this node holds the floating address (1) or not (0).",
+              "name");
+      holdings.get().forEach((name, held) -> gauge.addSeries(held ? 1 : 0, name));
+      return List.of(gauge.snapshot());
+    });
+  }
+
   private static GaugeSnapshot unreachablePeers(NetworkProbeView status) {
     GaugeBuilder peers =
         new GaugeBuilder(

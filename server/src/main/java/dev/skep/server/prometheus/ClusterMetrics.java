@@ -1,11 +1,13 @@
 package dev.skep.server.prometheus;
 
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.value.Kind;
@@ -96,6 +98,7 @@ final class ClusterMetrics {
                     new ClusterMetrics().services(health),
                     gitSources(health),
                     backups(health),
+                    floatingAddresses(health),
                     standbys(health))
                 .flatMap(gauges -> gauges))
         .toList();
@@ -150,6 +153,23 @@ final class ClusterMetrics {
       verifications.addSeries(verified == null ? 0 : verified.getEpochSecond(), name);
     }
     return Stream.of(conditions.snapshot(), successes.snapshot(), verifications.snapshot());
+  }
+
+  private static Stream<GaugeSnapshot> floatingAddresses(ClusterHealth health) {
+    GaugeBuilder conditions = healthGauge("floatingaddress", "name", "address", "state", "reason");
+    GaugeBuilder standbys =
+        new GaugeBuilder(
+            "skep_floatingaddress_standby_nodes",
+            "Number of nodes that are ready to take over the floating address.",
+            "name");
+    for (FloatingAddress address : health.state().floatingAddresses().toList()) {
+      String name = address.meta().name();
+      HealthView condition = health.of(address);
+      conditions.addSeries(
+          1, name, address.spec().address(), condition.state(), condition.reason());
+      standbys.addSeries(AddressReports.of(health.state(), address).standbys().size(), name);
+    }
+    return Stream.of(conditions.snapshot(), standbys.snapshot());
   }
 
   private static Stream<GaugeSnapshot> standbys(ClusterHealth health) {

@@ -3,6 +3,7 @@ import { html, render } from './preact.js';
 import { BackupsView, BackupView } from './backups.js';
 import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
+import { FloatingAddressesView, FloatingAddressView } from './floating-addresses.js';
 import { GitSourcesView, GitSourceView } from './git-source.js';
 import { NodeView } from './node.js';
 import { RoutesView, RouteView } from './routes.js';
@@ -28,6 +29,8 @@ const VIEWS = {
   services: ServicesView,
   routes: RoutesView,
   route: RouteView,
+  floatingaddresses: FloatingAddressesView,
+  floatingaddress: FloatingAddressView,
   nodes: NodesView,
   volumes: VolumesView,
   volume: VolumeView,

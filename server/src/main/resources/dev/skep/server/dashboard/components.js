@@ -119,11 +119,11 @@ export function usePolling(load, trigger, interval = POLL_INTERVAL_MS) {
 export function useObjects(feed, kind, trigger) {
   const [reloads, setReloads] = useState(0);
   const revision = feed.events.findLast((event) => event.kind === kind)?.revision;
-  return { ...usePolling(() => get(`/${kind}s`), `${revision} ${trigger} ${reloads}`), reload: () => setReloads((count) => count + 1) };
+  return { ...usePolling(() => get(`/${kind}${kind.endsWith('s') ? 'es' : 's'}`), `${revision} ${trigger} ${reloads}`), reload: () => setReloads((count) => count + 1) };
 }
 
 /** The route for each kind of object. Objects without their own page link to their list, filtered by name. */
-const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'route', volume: 'volume', network: 'networks', secret: 'secret', config: 'config' };
+const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'route', floatingaddress: 'floatingaddress', volume: 'volume', network: 'networks', secret: 'secret', config: 'config' };
 
 /** Links to an object. Nodes and tasks are identified by `id`, because their names are not unique. */
 export function Link({ kind, id, name, label = name }) {

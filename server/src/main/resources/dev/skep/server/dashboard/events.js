@@ -11,7 +11,7 @@ const RELOAD_INTERVAL_MS = 60_000;
  * Event sources that are controllers. Controllers only react to user requests and node changes, so the
  * timeline highlights those two as causes.
  */
-const CONTROLLERS = new Set(['service', 'task', 'nodeavailability', 'rollingupdate', 'rollback', 'network', 'gc', 'gitsync', 'backup', 'volume']);
+const CONTROLLERS = new Set(['service', 'task', 'nodeavailability', 'rollingupdate', 'rollback', 'network', 'ingress', 'gc', 'gitsync', 'backup', 'volume']);
 const isCause = (event) => event.kind === 'node' || !CONTROLLERS.has(event.source);
 
 const eventKey = (event) => `${event.revision} ${event.id} ${event.summary} ${event.reason}`;

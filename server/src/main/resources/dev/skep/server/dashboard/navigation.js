@@ -7,7 +7,7 @@ import { html } from './preact.js';
 const GROUPS = {
   Overview: [['', 'Overview']],
   Workloads: [['stacks', 'Stacks'], ['services', 'Services'], ['secrets', 'Secrets'], ['configs', 'Configs'], ['gitsources', 'Git'], ['apply', 'Apply']],
-  Network: [['routes', 'Routes'], ['networks', 'Networks']],
+  Network: [['routes', 'Routes'], ['floatingaddresses', 'Floating addresses'], ['networks', 'Networks']],
   Storage: [['volumes', 'Volumes'], ['backups', 'Backups']],
   Cluster: [['nodes', 'Nodes'], ['events', 'Events'], ['tokens', 'Tokens'], ['audit', 'Audit log']],
 };
@@ -18,6 +18,7 @@ const PARENTS = {
   service: 'services',
   task: 'services',
   route: 'routes',
+  floatingaddress: 'floatingaddresses',
   secret: 'secrets',
   config: 'configs',
   gitsource: 'gitsources',

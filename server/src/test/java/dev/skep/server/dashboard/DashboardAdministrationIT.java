@@ -5,13 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.rest.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +36,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the pages for secrets, volumes, tokens and the audit log in a real browser. */
+/**
+ * Tests the pages for secrets, volumes, floating addresses, tokens and the audit log in a real
+ * browser.
+ */
 class DashboardAdministrationIT {
   private static final byte[] SAVED = FakeVolumeStore.archive("saved rows", _ -> {});
   private static final byte[] NEWER = FakeVolumeStore.archive("newer rows", _ -> {});
@@ -371,5 +381,45 @@ class DashboardAdministrationIT {
           submit();
           browser.awaitText("5 B");
         });
+  }
+
+  @Test
+  void floatingAddressShowsItsHolderAndFollowsAMove() throws IOException {
+    show("floatingaddresses", "kind: FloatingAddress");
+    FloatingAddress address =
+        new FloatingAddress(
+            Metadata.of(Samples.id("entry"), "entry", Map.of()),
+            new FloatingAddress.Spec("192.168.77.50", "", List.of(), null),
+            1);
+    bed.commit(new Mutation.Put(address));
+    try {
+      String first = moveAddressTo(SELF);
+      browser.awaitText("192.168.77.50");
+      browser.click("entry");
+      await(() -> textOf("main dl a").equals(first));
+      browser.awaitText("the node can take over");
+
+      String second = moveAddressTo(InMemoryManager.OTHER);
+      await(() -> textOf("main dl a").equals(second));
+      assertThat(textOf("[aria-label=Nodes]")).containsPattern(second + "\\s+eth0\\s+holding");
+      assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+    } finally {
+      bed.commit(new Mutation.Delete(address.kind(), address.id()));
+    }
+  }
+
+  /** Reports the only floating address for all nodes, and returns the name of its holder. */
+  private static String moveAddressTo(Id holder) {
+    FloatingAddress address = bed.state().floatingAddresses().findFirst().orElseThrow();
+    for (Node node : bed.state().nodesById()) {
+      FloatingAddressStatus status =
+          FloatingAddressStatus.ready(address.id(), AddressReports.versionOf(bed.state(), address))
+              .withInterfaceName("eth0")
+              .withHeldSince(node.id().equals(holder) ? Instant.now() : null);
+      NodeNetworkStatus network =
+          NodeNetworkStatus.healthy(1500).withFloatingAddresses(List.of(status));
+      bed.commit(new Mutation.DescribeNode(node.id(), node.description().withNetwork(network)));
+    }
+    return bed.state().node(holder).orElseThrow().meta().name();
   }
 }

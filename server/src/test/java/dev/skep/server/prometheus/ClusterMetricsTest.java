@@ -3,6 +3,7 @@ package dev.skep.server.prometheus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
@@ -202,5 +203,25 @@ class ClusterMetricsTest {
         .flatExtracting(gauge -> gauge.getDataPoints())
         .extracting(point -> point.getValue())
         .containsExactly(0.0);
+  }
+
+  @Test
+  void exportsHealthAndStandbysOfFloatingAddresses() {
+    FloatingAddress address =
+        new FloatingAddress(
+            Metadata.of(Samples.id("public"), "public", Map.of()),
+            new FloatingAddress.Spec("10.9.0.1", "", List.of(), null),
+            1);
+    InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> Instant.EPOCH, Runnable::run);
+    store.commit(Transaction.of(Samples.id("1"), List.of(new Mutation.RaiseFeatureLevel(2))));
+    store.commit(Transaction.of(Samples.id("2"), List.of(new Mutation.Put(address))));
+
+    assertThat(ClusterMetrics.of(new ClusterHealth(store.state(), Instant.EPOCH), List.of()))
+        .filteredOn(gauge -> gauge.getMetadata().getName().startsWith("skep_floatingaddress_"))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getLabels() + " " + point.getValue())
+        .containsExactly(
+            "{address=\"10.9.0.1\",name=\"public\",reason=\"NoHolder\",state=\"Degraded\"} 1.0",
+            "{name=\"public\"} 0.0");
   }
 }

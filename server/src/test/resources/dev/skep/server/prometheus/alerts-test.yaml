@@ -222,3 +222,43 @@ tests:
             exp_annotations:
               summary: The standby copy of volume old is stale or unavailable.
               action: "Run 'skep volume inspect --pretty old' to see the cause."
+
+  - name: problems of floating addresses fire alerts, but a move does not
+    interval: 1m
+    input_series:
+      - series: skep_floatingaddress_health{name="good", state="Healthy", reason="Held"}
+        values: 1x10
+      - series: skep_floatingaddress_health{name="lost", state="Degraded", reason="NoHolder"}
+        values: 1x10
+      - series: skep_floatingaddress_health{name="alone", state="Degraded", reason="FailoverUnavailable"}
+        values: 1x10
+      - series: skep_floatingaddress_held{name="good", instance="a"}
+        values: 1x5 0x4
+      - series: skep_floatingaddress_held{name="good", instance="b"}
+        values: 0x6 1x3
+      - series: skep_floatingaddress_held{name="split", instance="a"}
+        values: 1x10
+      - series: skep_floatingaddress_held{name="split", instance="b"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: FloatingAddressUnavailable
+        exp_alerts:
+          - exp_labels: {severity: critical, name: lost}
+            exp_annotations:
+              summary: Clients may not reach the cluster through floating address lost.
+              action: "Run 'skep describe floatingaddress lost' to see the state of each node."
+      - eval_time: 6m
+        alertname: FloatingAddressDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, name: alone}
+            exp_annotations:
+              summary: Floating address alone needs attention.
+              action: "Run 'skep describe floatingaddress alone' to see the state of each node."
+      - eval_time: 6m
+        alertname: FloatingAddressHolders
+        exp_alerts:
+          - exp_labels: {severity: critical, name: split}
+            exp_annotations:
+              summary: Floating address split does not have exactly one holder among the scraped nodes.
+              action: "Run 'skep describe floatingaddress split' to see the state of each node."
