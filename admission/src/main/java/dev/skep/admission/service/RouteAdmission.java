@@ -69,6 +69,7 @@ public final class RouteAdmission {
         .map(ServiceRevision::spec)
         .filter(spec -> ProxyService.isProxy(spec.name()))
         .forEach(this::checkProxyUpdate);
+    warnAboutSuspensions(written);
     Ingress.Spec ingress = tx.ingressAfter(state);
     List<PublishedPort> ports = ProxyService.spec(ingress).endpoint().ports();
     boolean changesPorts = !ports.equals(ProxyService.spec(state.ingress()).endpoint().ports());
@@ -105,6 +106,18 @@ public final class RouteAdmission {
           .forEach(
               spec -> checkPorts(spec, ports, "as long as an Ingress or a suspended host exists"));
     }
+  }
+
+  /** A suspension can be older than the stack, so a deployment's author may not know about it. */
+  private void warnAboutSuspensions(List<ServiceRevision> written) {
+    written.stream()
+        .flatMap(revision -> revision.spec().routes().stream())
+        .map(Route::host)
+        .distinct()
+        .flatMap(host -> state.suspension(host).stream())
+        .limit(MAX_LISTED_NAMES)
+        .forEach(
+            it -> tx.warn(new AdmissionWarning(ChangeRisk.HOST_SUSPENDED, it.describe(), false)));
   }
 
   private boolean changesRoutes(ServiceRevision revision) {

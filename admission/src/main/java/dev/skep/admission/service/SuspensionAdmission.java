@@ -83,7 +83,10 @@ public final class SuspensionAdmission {
     Optional<RouteSuspension> suspension = state.suspension(host);
     if (suspension.isEmpty() && state.routes(host).isEmpty()) {
       throw Rejection.notFound(
-          "no route has the host %s; list the routes with 'skep route ls'".formatted(host));
+          state.routes(Route.wildcardOf(host)).isEmpty()
+              ? "no route has the host %s; list the routes with 'skep route ls'".formatted(host)
+              : "host %s has no route of its own; specify its wildcard '%s'"
+                  .formatted(host, Route.wildcardOf(host)));
     }
     return suspension;
   }

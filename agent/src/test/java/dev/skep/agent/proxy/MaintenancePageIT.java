@@ -79,6 +79,9 @@ class MaintenancePageIT {
     return config(
             new VirtualHost(HOST, Route.Issuer.NONE, "", routes, suspension),
             host("", entry(route(OTHER, "large"))),
+            host("", entry(route("own.c.test", "page"))),
+            host("", entry(route("*.d.test", "page"))),
+            new VirtualHost("own.d.test", Route.Issuer.NONE, "", List.of(), suspension),
             new VirtualHost("*.c.test", Route.Issuer.NONE, "", List.of(), suspension),
             new VirtualHost("acme.test", Route.Issuer.ACME, "", List.of(), suspension))
         .withAcmeThumbprint("key")
@@ -131,6 +134,12 @@ class MaintenancePageIT {
       assertThat(get(client, HOST, "/admin").status()).isEqualTo(401);
     }
     assertThat(get(VISITOR, "x.c.test", "/").body()).isEqualTo("503 down for maintenance\n");
+    for (String host : List.of("A.Test", "a.test:8080", "a.test.", "own.d.test")) {
+      assertThat(get(VISITOR, host, "/").status()).as(host).isEqualTo(503);
+    }
+    for (String host : List.of("own.c.test", "x.d.test")) {
+      assertThat(get(VISITOR, host, "/").status()).as(host).isEqualTo(200);
+    }
     assertThat(get(VISITOR, "acme.test", "/.well-known/acme-challenge/t").body())
         .isEqualTo("t.key");
     assertThat(get(VISITOR, HOST, ProxyService.HEALTH_PATH).status()).isEqualTo(200);

@@ -14,6 +14,7 @@ public enum ChangeRisk {
   FAILOVER_UNAVAILABLE("A volume cannot fail over as configured."),
   FILES_CHANGED("The stack was last applied from other files."),
   HOST_SHARED("A route shares its host with another stack or the dashboard."),
+  HOST_SUSPENDED("The host of a route is suspended, so clients get its maintenance page."),
   IMAGE_UNAVAILABLE("A node may lack the image of a service."),
   JOB_AFFECTED("A job runs again, or uses a volume that changes."),
   MANAGED_ELSEWHERE("A Git source or the next apply reverts the change."),

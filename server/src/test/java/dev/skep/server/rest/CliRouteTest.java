@@ -359,6 +359,8 @@ class CliRouteTest {
 
     cli.runOk("stack", "rm", "blog");
     awaitOutput("status", "Healthy", "skep route resume blog.test");
+    assertThat(cli.skep("apply", "-f", "blog.yml", "-s", "other", "--dry-run").toString())
+        .contains("warning", "host blog.test has been suspended");
     cli.skep("route", "resume", "blog.test", "--timeout", "0s");
     assertThat(cli.manager().store().state().needsProxy()).isFalse();
   }
