@@ -197,6 +197,8 @@ final class SimulatedFleetNode implements SessionAgent {
   @Override
   public void onResponse(SessionMessage response) {
     if (!(response instanceof SessionMessage.RequestedPulls
+        || response instanceof SessionMessage.AssignedVolumes
+        || response instanceof SessionMessage.AssignedHooks
         || response instanceof SessionMessage.LaggingNodes)) {
       throw new IllegalStateException("unexpected response");
     }
