@@ -31,6 +31,9 @@ final class KeepalivedConfig {
   private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F:.]+");
   private static final Pattern INTERFACE = Pattern.compile("\\w[\\w.+@-]*");
 
+  /** IFNAMSIZ in linux/if.h, without the terminator. */
+  private static final int MAX_LABEL_LENGTH = 15;
+
   private static final String GLOBAL =
       """
       global_defs {
@@ -140,9 +143,20 @@ final class KeepalivedConfig {
                   : FLOATING_ADDRESS.formatted(
                       prefix(instance),
                       instance.interfaceName(),
-                      isIpv6(instance) ? "noprefixroute preferred_lft 0" : "scope host")));
+                      isIpv6(instance)
+                          ? "noprefixroute preferred_lft 0"
+                          : "scope host" + label(instance))));
     }
     return config.toString();
+  }
+
+  /**
+   * Returns the option that makes an IPv4 address an alias, if the name fits. The kernel lists a
+   * host-scope address first, so other programs would otherwise take it for the interface's own.
+   */
+  private static String label(VrrpInstance instance) {
+    String label = instance.interfaceName() + ":s";
+    return label.length() <= MAX_LABEL_LENGTH ? " label " + label : "";
   }
 
   /** Returns the priority of an instance while skepd runs. */

@@ -81,6 +81,7 @@ class KeepalivedIT {
     nodes.awaitNeighbor(address, two);
     assertThat(nodes.responds(address)).isTrue();
     assertThat(two.shell("ip route get 10.99.0.9; ip route get fd99::101")).doesNotContain(address);
+    assertThat(two.shell("ip -4 address show label eth0")).contains("/24").doesNotContain(address);
   }
 
   @Test
