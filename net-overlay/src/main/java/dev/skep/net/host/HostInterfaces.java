@@ -60,7 +60,7 @@ public final class HostInterfaces {
         kernel.query(Links.listStates()).stream()
             .collect(Collectors.toMap(state -> state.link().index(), state -> state, (a, _) -> a));
     addresses =
-        kernel.query(HostAddress.list()).stream()
+        HostAddress.readAll(kernel).stream()
             .filter(address -> devices.containsKey(address.link()))
             .toList();
     routes =

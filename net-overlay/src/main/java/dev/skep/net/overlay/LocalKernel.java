@@ -131,7 +131,7 @@ final class LocalKernel implements AutoCloseable {
   }
 
   List<HostAddress> readHostAddresses() {
-    return routeSocket.query(HostAddress.list());
+    return HostAddress.readAll(routeSocket);
   }
 
   /** Returns the indexes of the devices through which the given nodes are reached. */

@@ -131,15 +131,32 @@ class HostInterfacesIT {
         """
         ip address add 10.99.0.7/32 dev eth0 valid_lft 600 preferred_lft 600
         ip address add 10.99.0.8/32 dev lo scope host
-        ip address add fd99::7/128 dev eth0 nodad preferred_lft 0
+        ip address add 10.99.0.9/32 dev eth0 scope host
+        ip address add fd99::7/128 dev eth0 nodad noprefixroute preferred_lft 0
         """);
 
     assertThat(HostInterfaces.read(node).floatingAddresses())
         .containsOnly(InetAddress.ofLiteral("10.99.0.100"), InetAddress.ofLiteral("fd99::100"));
     assertThat(select("10.99.0.100", "", false)).isEqualTo(ETH0);
-    for (String address : List.of("10.99.0.1", "10.99.0.7", "10.99.0.8", "fd99::7")) {
+    for (String address : List.of("10.99.0.1", "10.99.0.7", "10.99.0.8", "10.99.0.9", "fd99::7")) {
       assertThat(select(address, "", true).problem()).as(address).isEqualTo(Problem.CONFIGURED);
     }
+  }
+
+  @Test
+  void recognizesAnAddressBeforeItsFirstRenewal() throws Exception {
+    shell(
+        node,
+        """
+        ip -batch - << END
+        address add 127.112.0.1/32 dev eth0 scope host
+        address add 10.99.0.100/32 dev eth0 scope host
+        address add fd99::100/128 dev eth0 nodad noprefixroute preferred_lft 0
+        END
+        """);
+
+    assertThat(HostInterfaces.read(node).floatingAddresses())
+        .containsOnly(InetAddress.ofLiteral("10.99.0.100"), InetAddress.ofLiteral("fd99::100"));
   }
 
   @Test

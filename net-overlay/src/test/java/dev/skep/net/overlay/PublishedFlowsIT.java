@@ -105,8 +105,13 @@ class PublishedFlowsIT {
         .join();
   }
 
+  /** Adds the marker and the address, as keepalived does. */
   private static void hold(Lan.Host host) throws Exception {
-    Lan.shell(host.namespace, "ip address add " + FLOATING + "/32 dev eth0 scope host");
+    Lan.shell(
+        host.namespace,
+        "printf 'address add %s/32 dev eth0 scope host\\n' 127.112.0.1 "
+            + FLOATING
+            + " | ip -batch -");
   }
 
   /** Returns a socket that accepts responses only from the floating address. */

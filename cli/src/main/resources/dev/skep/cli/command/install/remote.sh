@@ -41,8 +41,8 @@ prove_identity() {
 # describes how to recognize one.
 reject_floating_login() {
   address=$(echo "$ssh_connection" | awk '{ print $3 }')
-  if ip -o address show to "$address" 2> /dev/null | grep -v '^1:' |
-    grep -qE '/32 scope host |/128 .*nodad .*deprecated .*noprefixroute'; then
+  if ip -o address show to "$address" 2> /dev/null |
+    grep -qE '/32 scope host dynamic|/128 .*nodad .*deprecated dynamic .*noprefixroute'; then
     fail "$address is a floating address, which $(uname -n) currently holds; specify the host's own SSH address"
   fi
 }
