@@ -27,14 +27,13 @@ import java.util.stream.Stream;
  * rules were missing is cut when they are restored.
  *
  * @param links the host's devices
- * @param floatingAddresses the addresses that the node can hold
  */
 record FilterRules(
     NodeNetworks networks,
     List<Segment> segments,
     List<LocalPort> localPorts,
     List<Link> links,
-    List<InetAddress> floatingAddresses) {
+    FloatingDestinations floating) {
   static final String TABLE = "inet skep";
   private static final int PRIORITY = -10;
   private static final Pattern ENGINE_BRIDGE =
@@ -55,7 +54,11 @@ record FilterRules(
   }
 
   Table toTable() {
-    return Table.empty(TABLE).with("input", input()).with("forward", forward());
+    Table table = Table.empty(TABLE).with("input", input()).with("forward", forward());
+    // The table of NatRules receives only IPv4 packets.
+    return NatRules.ipv6Prerouting(segments, floating)
+        .map(chain -> table.with("prerouting", chain))
+        .orElse(table);
   }
 
   private Chain input() {
@@ -85,14 +88,8 @@ record FilterRules(
             .add(
                 "iifname %s tcp dport %s drop",
                 containerBridges(), raftPorts(networks.self().stream()));
-    // Nodes never connect to these addresses, and other nodes let their containers reach them.
-    for (InetAddress address : floatingAddresses) {
-      String match =
-          (address instanceof Inet4Address ? "ip daddr " : "ip6 daddr ") + address.getHostAddress();
-      chain
-          .add("%s udp dport %s drop", match, networks.encryptionPort())
-          .add("%s tcp dport %s drop", match, raftPorts(networks.self().stream()));
-    }
+    protectFloating(chain, "ip", floating.all(Inet4Address.class));
+    protectFloating(chain, "ip6", floating.all(Inet6Address.class));
     for (LocalPort local : localPorts) {
       // An external load balancer's health check must fail on a node that has no task.
       chain.add(
@@ -135,6 +132,15 @@ record FilterRules(
         .add("oifname %s drop", Stream.concat(bridges.stream(), ingressDevices.stream()).toList())
         .add("iifname %s oifname %s drop", ChainBuilder.SKEP_DEVICES, engineBridges())
         .toChain("filter", "forward", PRIORITY);
+  }
+
+  /** Nodes never connect to these addresses, and other nodes let their containers reach them. */
+  private void protectFloating(ChainBuilder chain, String family, List<String> addresses) {
+    chain
+        .add("%s daddr %s udp dport %s drop", family, addresses, networks.encryptionPort())
+        .add(
+            "%s daddr %s tcp dport %s drop",
+            family, addresses, raftPorts(networks.self().stream()));
   }
 
   private void protectMembers(ChainBuilder chain, String family, List<String> members) {

@@ -4,15 +4,12 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.dns.DnsEndpoint;
-import dev.skep.net.netlink.HostAddress;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.TableEdit;
-import java.net.Inet4Address;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,19 +18,17 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Plans the changes to skep's nftables tables in the host namespace.
  *
- * @param hostAddresses the addresses of both families, or none if no floating address is assigned
  * @param tables returns the actual state of a table, or empty if it does not exist
  */
 record FirewallPlan(
     NodeNetworks networks,
     List<Segment> segments,
     NamespaceState node,
-    List<HostAddress> hostAddresses,
+    FloatingDestinations floating,
     Function<String, Optional<KernelTable>> tables) {
   /**
    * Returns the sysctl that allows loopback (127.0.0.1) traffic to be routed to the load balancer
@@ -45,8 +40,6 @@ record FirewallPlan(
 
   /** Returns the operations for the packet filter, which also protects the probe network. */
   List<KernelOperation> filter() {
-    // A manifest that names one of the host's own addresses must not cut the node off.
-    List<InetAddress> floating = floatingAddresses().filter(it -> !hasAddress(it, false)).toList();
     FilterRules rules =
         new FilterRules(networks, segments, LocalPort.of(segments), node.links(), floating);
     return update(FilterRules.TABLE, rules.isNeeded(), rules::toTable);
@@ -67,13 +60,8 @@ record FirewallPlan(
         .forEach(segment ->
             LoadBalancerPlan.addSysctls(
                 operations, node, Map.of(routeLocalnetSysctl(segment.vni()), "1")));
-    Set<String> held =
-        floatingAddresses()
-            .filter(it -> it instanceof Inet4Address && hasAddress(it, true))
-            .map(InetAddress::getHostAddress)
-            .collect(Collectors.toSet());
     NatRules rules =
-        new NatRules(segments, LocalPort.of(segments), nameServers, node.links(), held);
+        new NatRules(segments, LocalPort.of(segments), nameServers, node.links(), floating);
     List<KernelOperation> update = update(NatRules.TABLE, !segments.isEmpty(), rules::toTable);
     operations.addAll(update);
     if (!update.isEmpty()) {
@@ -82,16 +70,6 @@ record FirewallPlan(
       rules.staleFlowRemoval(tables.apply(NatRules.TABLE), addresses).ifPresent(operations::add);
     }
     return operations;
-  }
-
-  private Stream<InetAddress> floatingAddresses() {
-    return networks.floatingAddresses().stream()
-        .flatMap(it -> Underlay.parse(it.address()).stream());
-  }
-
-  private boolean hasAddress(InetAddress address, boolean floating) {
-    return hostAddresses.stream()
-        .anyMatch(it -> it.floating() == floating && it.address().equals(address));
   }
 
   private void addDnsAddress(List<KernelOperation> operations, Link loopback) {

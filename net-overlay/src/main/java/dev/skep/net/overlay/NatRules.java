@@ -14,6 +14,8 @@ import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,14 +33,13 @@ import java.util.stream.Stream;
  * @param nameServers the host's DNS servers, to which the engine sends the queries of standalone
  *     containers
  * @param links the host's devices
- * @param floatingAddresses the floating IPv4 addresses that the host holds
  */
 record NatRules(
     List<Segment> segments,
     List<LocalPort> localPorts,
     List<Ipv4> nameServers,
     List<Link> links,
-    Set<String> floatingAddresses) {
+    FloatingDestinations floating) {
   static final String TABLE = LoadBalancerRules.TABLE;
   private static final String PUBLISHED = "published";
 
@@ -60,9 +61,10 @@ record NatRules(
 
   private static final int UDP = LoadBalancerRules.protocolNumber(Protocol.UDP);
 
-  private static final String TO_LOAD_BALANCER =
-      "fib daddr type local meta l4proto . th dport @published dnat to "
-          + LoadBalancerPlan.LOAD_BALANCER_ADDRESS;
+  private static final String TRANSLATE_PUBLISHED =
+      "meta l4proto . th dport @published dnat to " + LoadBalancerPlan.LOAD_BALANCER_ADDRESS;
+
+  private static final String TO_LOAD_BALANCER = "fib daddr type local " + TRANSLATE_PUBLISHED;
 
   Table toTable() {
     Set<String> localBackends =
@@ -77,7 +79,7 @@ record NatRules(
             .toList();
     Table table =
         Table.empty(TABLE)
-            .with(PUBLISHED, NamedSet.set("type inet_proto . inet_service", published()))
+            .with(PUBLISHED, NamedSet.set("type inet_proto . inet_service", published(segments)))
             // No rule uses this set. It changes when the connections to a port must be deleted.
             .with(LOOPBACK_PORTS, NamedSet.set("type inet_proto . inet_service", loopbackPorts()))
             .with(
@@ -95,21 +97,22 @@ record NatRules(
                         "ip saddr %s oifname != %s masquerade", external, ChainBuilder.SKEP_DEVICES)
                     .toChain("nat", "postrouting", EGRESS_PRIORITY));
     // No rule uses this set. It changes when the flows to the previous holder must be deleted.
-    return floatingAddresses.isEmpty()
+    Set<String> held = Set.copyOf(floating.held(Inet4Address.class));
+    return held.isEmpty()
         ? table
-        : table.with("floating-addresses", NamedSet.set("type ipv4_addr", floatingAddresses));
+        : table.with("floating-addresses", NamedSet.set("type ipv4_addr", held));
   }
 
   /** Returns the ports that are open on all addresses. */
-  private Set<String> published() {
-    return portKeys(port -> port.loopbackAddresses().isEmpty());
+  private static Set<String> published(List<Segment> segments) {
+    return portKeys(segments, port -> port.loopbackAddresses().isEmpty());
   }
 
   private Set<String> loopbackPorts() {
-    return portKeys(port -> !port.loopbackAddresses().isEmpty());
+    return portKeys(segments, port -> !port.loopbackAddresses().isEmpty());
   }
 
-  private Set<String> portKeys(Predicate<IngressPort> condition) {
+  private static Set<String> portKeys(List<Segment> segments, Predicate<IngressPort> condition) {
     return segments.stream()
         .flatMap(Segment::ports)
         .filter(condition)
@@ -157,14 +160,36 @@ record NatRules(
       // The engine drops the replies from one of its networks to another, such as docker0.
       chain.add("iifname %s " + TO_LOAD_BALANCER, FilterRules.engineBridges(links));
     }
+    List<String> routed = floating.routed(Inet4Address.class);
     for (LocalPort port : localPorts) {
       // Replies to the cluster's own containers would bypass the host, so they use the routing
       // mesh.
       chain.add(
           "iifname != %s fib daddr type local %s %s",
           ChainBuilder.SKEP_DEVICES, port.group().match(), toLocalTasks(port));
+      chain.add(
+          "ip daddr %s %s %s %s",
+          routed, FloatingDestinations.MISDIRECTED, port.group().match(), toLocalTasks(port));
     }
+    chain.add("ip daddr %s %s %s", routed, FloatingDestinations.MISDIRECTED, TRANSLATE_PUBLISHED);
     return chain.add(TO_LOAD_BALANCER).toChain("nat", "prerouting", DNAT_PRIORITY);
+  }
+
+  /**
+   * Returns the chain for an {@code inet} table that passes the published ports of {@linkplain
+   * FloatingDestinations#routed routed} IPv6 addresses to the relays, or empty if there are none.
+   */
+  static Optional<Chain> ipv6Prerouting(List<Segment> segments, FloatingDestinations floating) {
+    List<String> routed = floating.routed(Inet6Address.class);
+    return floating
+        .ownIpv6Address()
+        .filter(_ -> !routed.isEmpty())
+        .map(own ->
+            new ChainBuilder()
+                .add(
+                    "ip6 daddr %s %s meta l4proto . th dport %s dnat ip6 to %s",
+                    routed, FloatingDestinations.MISDIRECTED, published(segments), own)
+                .toChain("nat", "prerouting", DNAT_PRIORITY));
   }
 
   /** Without a local task, the packet is not translated, and {@link FilterRules} rejects it. */
@@ -225,7 +250,8 @@ record NatRules(
    */
   Optional<KernelOperation> staleFlowRemoval(
       Optional<KernelTable> previous, Set<Ipv4> hostAddresses) {
-    Set<String> published = published();
+    Set<String> published = published(segments);
+    List<String> held = floating.held(Inet4Address.class);
     Set<String> loopbackPorts = loopbackPorts();
     Set<String> loopbackAddresses = loopbackAddresses();
     Map<String, LocalPort> local = new HashMap<>();
@@ -243,7 +269,7 @@ record NatRules(
                         Stream.of(PUBLISHED, LOOPBACK_PORTS)
                             .flatMap(set -> table.elements(set).stream())))
             .anyMatch(key -> key.startsWith(UDP + " "));
-    if (!hasUdp && local.isEmpty() && loopbackPorts.isEmpty() && floatingAddresses.isEmpty()) {
+    if (!hasUdp && local.isEmpty() && loopbackPorts.isEmpty() && held.isEmpty()) {
       return Optional.empty();
     }
     Set<Ipv4> tasks =
@@ -258,7 +284,7 @@ record NatRules(
           boolean translated = !flow.backend().equals(flow.destination());
           if (flow.protocol() == UDP
               && !translated
-              && floatingAddresses.contains(flow.destination().toString())) {
+              && held.contains(flow.destination().toString())) {
             // This includes the host-mode ports, which the engine translates.
             return true;
           }

@@ -33,7 +33,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -156,7 +155,12 @@ public final class NetworkSupport {
               .run(
                   TableEdit.replaceCommands(segments.getFirst().rules())
                       + TableEdit.replaceCommands(
-                          new NatRules(segments, List.of(), List.of(), List.of(), Set.of())
+                          new NatRules(
+                                  segments,
+                                  List.of(),
+                                  List.of(),
+                                  List.of(),
+                                  FloatingDestinations.NONE)
                               .toTable()));
       return Optional.empty();
     } catch (NftablesException | KernelException e) {

@@ -9,7 +9,6 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.TunnelPath;
-import dev.skep.net.netlink.HostAddress;
 import dev.skep.net.netlink.KernelEvent;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetlinkSocket;
@@ -225,10 +224,12 @@ final class Reconciler {
       NodePlan plan,
       HostStatus host,
       RepairReport report) {
-    List<HostAddress> addresses =
-        desired.floatingAddresses().isEmpty() ? List.of() : kernel.readHostAddresses();
+    FloatingDestinations floating =
+        desired.floatingAddresses().isEmpty()
+            ? FloatingDestinations.NONE
+            : new FloatingDestinations(desired.floatingAddresses(), kernel.readHostAddresses());
     FirewallPlan rules =
-        new FirewallPlan(desired, segments, plan.node(), addresses, kernel::readTable);
+        new FirewallPlan(desired, segments, plan.node(), floating, kernel::readTable);
     report.attempt(RepairReport.FIREWALL, kernel, rules::filter);
     report.attempt(RepairReport.FIREWALL, kernel, () -> rules.bridge(plan.containers()));
     report.attempt(

@@ -12,6 +12,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DeviceNames;
+import dev.skep.net.host.AddressProbe;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.nftables.Nftables;
 import dev.skep.testbed.process.Prerequisites;
@@ -40,6 +41,7 @@ class PublishedFlowsIT {
 
   @TempDir Path directory;
   private TwoNodes nodes;
+  private boolean hasHook;
 
   @BeforeEach
   void start() throws Exception {
@@ -92,7 +94,7 @@ class PublishedFlowsIT {
                     1,
                     address,
                     "",
-                    false,
+                    hasHook,
                     false,
                     false,
                     0,
@@ -150,6 +152,59 @@ class PublishedFlowsIT {
       }
     }
     assertThat(nodes.one.dataPlane.status().toString()).doesNotContain(FLOATING);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void formerHolderServesUntilTheHookChangesTheRoute(boolean local) throws Exception {
+    nodes.apply(
+        ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), local)));
+    NetworkNamespace router = nodes.outsider.namespace;
+    Lan.shell(router, "ip route add " + FLOATING + " via " + nodes.one.address);
+    hasHook = true;
+    hold(nodes.one);
+    assign(nodes.one, FLOATING);
+
+    try (Lan.EchoConnection open = Lan.EchoConnection.open(router, FLOATING, 8081);
+        DatagramSocket client = floatingClient(router);
+        ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(2222))) {
+      Lan.shell(nodes.one.namespace, "ip address del " + FLOATING + "/32 dev eth0");
+
+      assertThat(open.echo("hello")).isEqualTo("hello");
+      TwoNodes.startCounting(in("ingress1"), "ip saddr " + nodes.outsider.address);
+      assertThat(Lan.request(router, FLOATING, 8081)).isEqualTo("ingress1");
+      assertThat(TwoNodes.count(in("ingress1")) > 0).isEqualTo(local);
+      awaitResponse(client);
+      assertThat(TwoNodes.reaches(router, FLOATING, 2222)).isFalse();
+      assertThat(TwoNodes.reaches(in("ingress1"), FLOATING, 8081)).isFalse();
+      assertThat(AddressProbe.run(router, "eth0", InetAddress.ofLiteral(FLOATING), false))
+          .isEmpty();
+    }
+
+    hold(nodes.two);
+    Lan.shell(router, "ip route replace " + FLOATING + " via " + nodes.two.address);
+    assertThat(Lan.request(router, FLOATING, 8082)).isEqualTo("ingress2");
+  }
+
+  @Test
+  void formerHolderPassesThePublishedPortsOfAnIpv6AddressToItsRelays() throws Exception {
+    NetworkNamespace router = nodes.outsider.namespace;
+    String enable =
+        "cd /proc/sys/net/ipv6/conf; echo 0 | tee eth0/accept_dad all/disable_ipv6; ip address add dev eth0 nodad ";
+    Lan.shell(router, enable + "fd99::9/64; ip route add fd98::100 via fd99::1");
+    Lan.shell(nodes.one.namespace, enable + "fd99::1/64; ip route add default via fd99::9");
+    hasHook = true;
+    assign(nodes.one, "fd98::100");
+
+    try (ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(8081));
+        ServerSocket _ = nodes.one.namespace.call(() -> new ServerSocket(2222))) {
+      TwoNodes.awaitReachable(router, "fd98::100", 8081);
+      assertThat(TwoNodes.reaches(router, "fd98::100", 2222)).isFalse();
+
+      assign(nodes.one);
+
+      assertThat(TwoNodes.reaches(router, "fd98::100", 8081)).isFalse();
+    }
   }
 
   @Test
