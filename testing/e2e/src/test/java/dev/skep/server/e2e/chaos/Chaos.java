@@ -89,6 +89,7 @@ public final class Chaos {
             : Optional.of(Schedule.favoring(Long.parseLong(seed), favored));
     Prerequisites.requireRoot("the chaos test");
     Prerequisites.ensureForChaos();
+    Prerequisites.ensureForFloatingAddresses();
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
     int minutes = Integer.parseInt(arguments[2]);
     Path target = Path.of(arguments[3]).toAbsolutePath();
@@ -340,6 +341,7 @@ public final class Chaos {
     return switch (target) {
       case DATABASE -> workload.databaseHost();
       case LEADER -> cluster.leader();
+      case ADDRESS_HOLDER -> cluster.addressHolder();
       case NODE_1 -> cluster.bed().host(1);
       case NODE_2 -> cluster.bed().host(2);
       case NODE_3 -> cluster.bed().host(3);
@@ -359,6 +361,7 @@ public final class Chaos {
             "backups",
             "jobs",
             "gitsources",
+            "floatingaddresses",
             "notifications")) {
       write(
           report.resolve(resource + ".json"),

@@ -142,6 +142,15 @@ final class ChaosCluster implements AutoCloseable {
             .orElse(""));
   }
 
+  String floatingAddress() {
+    return bed.spareAddress(1);
+  }
+
+  /** Returns a host that has the floating address, or the first host if there is none. */
+  Host addressHolder() {
+    return bed.holders(floatingAddress()).stream().findFirst().orElse(bed.host(1));
+  }
+
   /** Waits until the resources of a host are free, and holds them while an operation runs. */
   void withResources(Set<Resource> resources, Host host, Runnable operation) {
     // The common order prevents deadlocks.

@@ -13,6 +13,7 @@ interface Check {
           new AtMostOnceCheck(),
           new JournalCheck(),
           new SingleWriterCheck(),
+          new SingleHolderCheck(),
           new MemberCheck(),
           new HealthyMeansServingCheck(),
           new OutageIsReportedCheck(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.AcceptedPost;
+import dev.skep.server.e2e.chaos.Event.AddressHolders;
 import dev.skep.server.e2e.chaos.Event.Delivery;
 import dev.skep.server.e2e.chaos.Event.Deployment;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
@@ -710,6 +711,31 @@ class ChecksTest {
     events.add(new PortProbe(at(5), "node-2", "node-1", true));
     events.add(new PortProbe(at(9), "node-2", "node-1", true));
     assertViolation("LoopbackPortCheck", "node-1 answered a client from node-2");
+  }
+
+  private void sampleHolders(int from, int to, String... nodes) {
+    for (int second = from; second <= to; second += 3) {
+      events.add(new AddressHolders(at(second), at(second), List.of(nodes)));
+    }
+  }
+
+  @Test
+  void addressMayHaveTwoHoldersOnlyDuringAFaultOrAMove() {
+    events.add(new Disturbance(at(0), at(20), "partition"));
+    sampleHolders(3, 30, "node-1", "node-2");
+    sampleHolders(33, 57, "node-1");
+    sampleHolders(60, 60, "node-1", "node-2");
+    assertThat(violations()).isEmpty();
+
+    sampleHolders(63, 90, "node-1", "node-2");
+    assertViolation("SingleHolderCheck", "2 nodes", "[node-1, node-2]");
+  }
+
+  @Test
+  void addressMustHaveAHolderAfterAFault() {
+    events.add(new Disturbance(at(0), at(1), "kill keepalived"));
+    sampleHolders(3, 30);
+    assertViolation("SingleHolderCheck", "0 nodes");
   }
 
   @Test

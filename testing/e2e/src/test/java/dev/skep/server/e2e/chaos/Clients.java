@@ -2,6 +2,7 @@ package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.RouteClient;
 import dev.skep.server.e2e.RouteClient.RouteReply;
+import dev.skep.server.e2e.chaos.Event.AddressHolders;
 import dev.skep.server.e2e.chaos.Event.ExpiringStacks;
 import dev.skep.server.e2e.chaos.Event.Page;
 import dev.skep.server.e2e.chaos.Event.PortProbe;
@@ -34,7 +35,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Sends requests to every route and to the loopback port through every node, and samples the
- * status, the expiring stacks, and the standby on every manager.
+ * status, the expiring stacks, and the standby on every manager. The routes also receive requests
+ * through the floating address.
  */
 final class Clients implements AutoCloseable {
   private static final Duration LEDGER_INTERVAL = Duration.ofSeconds(2);
@@ -50,7 +52,7 @@ final class Clients implements AutoCloseable {
   private static final int CURL_TIMED_OUT = 28;
 
   /** Enough for all clients, so that one that waits for a timeout delays no other. */
-  private static final int THREADS = 9 * ChaosCluster.HOSTS;
+  private static final int THREADS = 11 * ChaosCluster.HOSTS;
 
   private final ChaosCluster cluster;
   private final Recorder recorder;
@@ -71,17 +73,29 @@ final class Clients implements AutoCloseable {
       repeat(host, STATUS_INTERVAL, () -> sampleStandby(host));
     }
     for (Host host : cluster.hosts()) {
-      repeat(host, LEDGER_INTERVAL, () -> append(host));
-      repeat(host, PAGE_INTERVAL, () -> readPage(host, Workload.WEB_ROUTE));
-      repeat(host, PAGE_INTERVAL, () -> readPage(host, Workload.SITE_ROUTE));
+      startRouteClients(host, new Entry(host.name(), host.address()), orders);
       repeat(host, PAGE_INTERVAL, () -> requestLoopbackPort(host));
       repeat(host, PAGE_INTERVAL, () -> probeFromPeer(host));
       repeat(host, PROBE_INTERVAL, () -> probeFromOutside(host));
-      for (HttpVersion version : List.of(HttpVersion.HTTP_1_1, HttpVersion.HTTP_2)) {
-        RouteClient client = new RouteClient(cluster.vertx(), host, version, rootCertificate);
-        postClients.add(client);
-        repeat(host, POST_INTERVAL, () -> orders.post(client, host + "/" + version));
-      }
+    }
+    Host first = cluster.hosts().getFirst();
+    startRouteClients(first, new Entry("floating-address", cluster.floatingAddress()), orders);
+    repeat(first, STATUS_INTERVAL, this::sampleAddressHolders);
+  }
+
+  /** An IP address at which requests enter the cluster, and its name in the history. */
+  private record Entry(String name, String address) {}
+
+  /** Starts the clients of an entry, at the same offsets as the other clients of a host. */
+  private void startRouteClients(Host host, Entry entry, Orders orders) {
+    repeat(host, LEDGER_INTERVAL, () -> append(entry));
+    repeat(host, PAGE_INTERVAL, () -> readPage(entry, Workload.WEB_ROUTE));
+    repeat(host, PAGE_INTERVAL, () -> readPage(entry, Workload.SITE_ROUTE));
+    for (HttpVersion version : List.of(HttpVersion.HTTP_1_1, HttpVersion.HTTP_2)) {
+      RouteClient client =
+          new RouteClient(cluster.vertx(), entry.address(), version, rootCertificate);
+      postClients.add(client);
+      repeat(host, POST_INTERVAL, () -> orders.post(client, entry.name() + "/" + version));
     }
   }
 
@@ -90,6 +104,13 @@ final class Clients implements AutoCloseable {
     long delay = interval.toMillis() * cluster.hosts().indexOf(host) / cluster.hosts().size();
     loops.add(
         threads.scheduleWithFixedDelay(client, delay, interval.toMillis(), TimeUnit.MILLISECONDS));
+  }
+
+  private void sampleAddressHolders() {
+    Instant start = Instant.now();
+    List<Host> holders = cluster.bed().holders(cluster.floatingAddress());
+    recorder.add(
+        new AddressHolders(start, Instant.now(), holders.stream().map(Host::name).toList()));
   }
 
   private void sampleStatus(Host host) {
@@ -148,10 +169,10 @@ final class Clients implements AutoCloseable {
         .toList();
   }
 
-  private void append(Host host) {
+  private void append(Entry entry) {
     Instant start = Instant.now();
     int row = lastRow.incrementAndGet();
-    request(host, Workload.LEDGER_ROUTE, "/cgi-bin/append?" + row)
+    request(entry, Workload.LEDGER_ROUTE, "/cgi-bin/append?" + row)
         .flatMap(Rows::parse)
         .ifPresent(rows -> {
           Instant end = Instant.now();
@@ -160,11 +181,11 @@ final class Clients implements AutoCloseable {
         });
   }
 
-  private void readPage(Host host, String route) {
+  private void readPage(Entry entry, String route) {
     Instant start = Instant.now();
-    request(host, route, "/cgi-bin/page")
-        .ifPresent(
-            body -> recorder.add(new Page(start, Instant.now(), route, host.name(), body.strip())));
+    request(entry, route, "/cgi-bin/page")
+        .ifPresent(body ->
+            recorder.add(new Page(start, Instant.now(), route, entry.name(), body.strip())));
   }
 
   private void requestLoopbackPort(Host host) {
@@ -214,11 +235,11 @@ final class Clients implements AutoCloseable {
   }
 
   /** Sends a request on a new connection, and returns the body if it succeeds. */
-  private Optional<String> request(Host host, String route, String path) {
-    String target = route + " through " + host;
+  private Optional<String> request(Entry entry, String route, String path) {
+    String target = route + " through " + entry.name();
     Instant start = Instant.now();
     try (RouteClient client =
-        new RouteClient(cluster.vertx(), host, HttpVersion.HTTP_1_1, rootCertificate)) {
+        new RouteClient(cluster.vertx(), entry.address(), HttpVersion.HTTP_1_1, rootCertificate)) {
       Future<RouteReply> reply = client.send("https://" + route + path, Map.of());
       reply.otherwiseEmpty().await();
       if (reply.succeeded() && reply.result().status() == 200) {

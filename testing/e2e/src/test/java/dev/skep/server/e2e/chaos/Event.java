@@ -36,7 +36,7 @@ sealed interface Event {
   record Note(Instant start, String text) implements Event {}
 
   /**
-   * A request to a route or to the loopback port through one node.
+   * A request to a route or to the loopback port through one node, or through the floating address.
    *
    * @param target the route or port, and the node
    * @param detail the cause of a failure, or empty
@@ -155,6 +155,9 @@ sealed interface Event {
    * @param source the host that made the attempt
    */
   record PortProbe(Instant start, String source, String node, boolean answered) implements Event {}
+
+  /** The running hosts whose kernel has the floating address. They are queried one at a time. */
+  record AddressHolders(Instant start, Instant end, List<String> nodes) implements Event {}
 
   /** An acknowledged apply that creates or renews an expiring stack. */
   record Renewal(Instant start, Instant end, String stack, Duration ttl) implements Event {}

@@ -29,6 +29,9 @@ final class Faults {
           Operation.of("kill skepd", Faults::killDaemon, Resource.DAEMON),
           Operation.of("kill a container", Faults::killContainer),
           Operation.of("freeze skepd", Faults::freezeDaemon, Resource.DAEMON),
+          Operation.of("kill keepalived", (workload, _, _) -> signalKeepalived(workload, "KILL")),
+          Operation.of(
+              "freeze keepalived", (workload, _, step) -> freezeKeepalived(workload, step)),
           Operation.of("partition", Faults::partition, Resource.NETWORK),
           Operation.of("power loss", Faults::losePower, Resource.DAEMON, Resource.ENGINE),
           Operation.of("reboot", Faults::reboot, Resource.DAEMON, Resource.ENGINE),
@@ -96,6 +99,20 @@ final class Faults {
     workload.cluster().daemon(host).pause();
     sleep(step.duration());
     workload.cluster().daemon(host).resume();
+  }
+
+  private static void freezeKeepalived(Workload workload, Step step) {
+    Host holder = signalKeepalived(workload, "STOP");
+    sleep(step.duration());
+    holder.signal("keepalived", "CONT");
+  }
+
+  /** Signals all keepalived processes of the floating address's holder, and returns that host. */
+  private static Host signalKeepalived(Workload workload, String signal) {
+    Host holder = workload.cluster().addressHolder();
+    holder.signal("keepalived", signal);
+    workload.recorder().note("sent SIG%s to keepalived on %s".formatted(signal, holder));
+    return holder;
   }
 
   /** Separates a host from all others or from one of them, or drops only what it sends. */

@@ -56,6 +56,7 @@ final class Schedule {
   enum Target {
     DATABASE,
     LEADER,
+    ADDRESS_HOLDER,
     NODE_1,
     NODE_2,
     NODE_3,

@@ -1,6 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.chaos.Check.Violation;
+import dev.skep.server.e2e.chaos.Event.AddressHolders;
 import dev.skep.server.e2e.chaos.Event.Note;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Status;
@@ -30,7 +31,8 @@ final class Timeline {
   }
 
   /**
-   * Returns the notes, the violations, and each change in the status and in a route's responses.
+   * Returns the notes, the violations, and each change in the status, in a route's responses, and
+   * in the holders of the floating address.
    */
   static String format(History history, List<Violation> violations) {
     List<Note> lines = new ArrayList<>(history.all(Note.class));
@@ -51,6 +53,8 @@ final class Timeline {
             history.all(Status.class),
             status -> status.problems().stream().map(Problem::subject).toList())
         .forEach(status -> lines.add(new Note(status.end(), describe(status))));
+    changes(history.all(AddressHolders.class), AddressHolders::nodes)
+        .forEach(it -> lines.add(new Note(it.start(), "the floating address is on " + it.nodes())));
     return lines.stream()
         .sorted(Comparator.comparing(Note::start))
         .map(note -> line(note.start(), note.text()) + "\n")

@@ -141,6 +141,7 @@ final class Workload implements AutoCloseable {
     write(shared.resolve("job.log"), "");
     values.put("SHARED", shared.toString());
     values.put("LOOPBACK_PORT", String.valueOf(LOOPBACK_PORT));
+    values.put("FLOATING_ADDRESS", cluster.floatingAddress());
     values.put("RECEIVER", receiver.url());
     values.put("QUERY", Rows.QUERY);
     write(journal.settings().resolve("empty"), "");

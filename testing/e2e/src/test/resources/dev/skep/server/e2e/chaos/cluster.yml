@@ -10,6 +10,11 @@ metadata: {name: default}
 spec: {image: "@PROXY_IMAGE@"}
 ---
 apiVersion: skep.dev/v1
+kind: FloatingAddress
+metadata: {name: public}
+spec: {address: "@FLOATING_ADDRESS@"}
+---
+apiVersion: skep.dev/v1
 kind: Notification
 metadata: {name: operator}
 spec:
