@@ -19,8 +19,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Maintains and then destroys a cluster of three managers with autolock, which runs a web server
- * and a database with a standby. Each test continues from the last.
+ * Maintains and then destroys a cluster of three managers with autolock, which has a floating
+ * address and runs a web server and a database with a standby. Each test continues from the last.
  */
 @Tag("scenario")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -108,6 +108,13 @@ class ClusterMaintenanceIT {
         "echo '{apiVersion: skep.dev/v1, kind: Cluster, metadata: {name: default}, spec: {missedHeartbeats: 12}}' | skep apply -f -");
     run("skep swarm update --autolock > /dev/null");
     run(DEPLOY);
+    run(
+        "echo '%s' | skep apply -f - --wait"
+            .formatted(AddressFixture.manifest("public", floatingAddress())));
+  }
+
+  private static String floatingAddress() {
+    return hosts.bed().spareAddress(1);
   }
 
   @AfterAll
@@ -199,6 +206,7 @@ class ClusterMaintenanceIT {
     run("skep cluster destroy --confirm prod");
 
     assertThat(run("skep context ls")).doesNotContain("prod");
+    assertThat(hosts.bed().holders(floatingAddress())).isEmpty();
     for (int node : NODES) {
       assertThat(
               hosts.root(
@@ -206,6 +214,7 @@ class ClusterMaintenanceIT {
                   "find /etc /opt /usr /var/cache /var/lib /var/log -xdev -name 'skep*'; docker ps -aq"))
           .isEmpty();
       assertThat(hosts.root(node, "ip link; nft list ruleset")).doesNotContain("skep");
+      assertThat(hosts.root(node, "ps -e")).doesNotContain("keepalived");
     }
     int primary = Integer.parseInt(first.replaceFirst("(?s).*app_data +node-(.) +bound.*", "$1"));
     assertThat(hosts.root(primary, "ls /var/lib/docker/volumes/app_data/_data/main"))
@@ -221,11 +230,12 @@ class ClusterMaintenanceIT {
     run("rm -f stop; : > responses; : > rows; : > progress");
     CompletableFuture<ExecResult> load = hosts.startLoad("pages='" + pages + "'\n" + LOAD);
     String output;
-    try {
+    try (AddressClient client = AddressClient.ofPort(floatingAddress(), 8080)) {
       run("until [ -s responses ] && [ -s rows ]; do sleep 0.1; done");
       Instant start = Instant.now();
       output = operation.get();
       System.out.println("Duration: " + Duration.between(start, Instant.now()).toSeconds() + " s");
+      client.assertNoFailures("the floating address");
     } finally {
       run("touch stop");
       load.join().orThrow();

@@ -68,6 +68,7 @@ final class GuestCluster implements AutoCloseable {
         .exists();
     Prerequisites.ensureForNetworks();
     Prerequisites.ensureForProxy();
+    Prerequisites.ensureForFloatingAddresses();
     String root = local(SshTestBed.SCRIPTS.resolve("image").toString());
     Path release = Files.createDirectory(directory.resolve("release"));
     local("bash", "-ec", REPACK, SshTestBed.RELEASE.toString(), release.toString());
@@ -127,6 +128,11 @@ final class GuestCluster implements AutoCloseable {
   /** Returns the address from which this machine connects to the nodes. */
   String outsideAddress() {
     return managers.bed().gateway();
+  }
+
+  /** Returns a floating address that has not been applied. Its holders do not include the guest. */
+  AddressFixture floatingAddress() {
+    return new AddressFixture(managers, "public", managers.bed().spareAddress(1));
   }
 
   /** Runs a script that must succeed on the guest, and returns its output. */

@@ -245,7 +245,7 @@ class GuestHostIT {
 
   @Test
   void routeServesHttp2WithCertificateOfClusterCa() {
-    awaitRoute();
+    awaitRoute(guestAddress());
   }
 
   @Test
@@ -350,6 +350,32 @@ class GuestHostIT {
       assertThat(twoRounds(throughGuest(LOAD_TIMEOUT)::tcp))
           .allMatch(each -> each.startsWith("v2-"));
       cluster.eventually(FAST, () -> assertThat(client.udpFrom(fixedPort, 1)).startsWith("v2-"));
+    }
+  }
+
+  @Test
+  @Order(DISRUPTIVE)
+  void floatingAddressServesOnGuestAndMovesToAnotherNode() {
+    AddressFixture address = cluster.floatingAddress();
+    String show = "ip address show to " + address.ip();
+    ProbeClient mesh = new ProbeClient(address.ip(), MESH_PORT, REQUEST_TIMEOUT);
+    address.apply("node.hostname == guest").orThrow();
+    try {
+      cluster.eventually(SLOW, () -> assertThat(cluster.root(show)).isNotEmpty());
+
+      awaitRoundRobin(() -> twoRounds(mesh::tcp));
+      awaitRoundRobin(() -> twoRounds(() -> mesh.udp(1)));
+      awaitRoute(address.ip());
+      assertThat(new ProbeClient(address.ip(), CLIENT_IP_PORT, LOAD_TIMEOUT).tcp())
+          .contains("-guest " + cluster.outsideAddress() + " ");
+
+      address.apply("node.hostname == node-1").orThrow();
+
+      cluster.eventually(FAST, () -> assertThat(cluster.root(show)).isEmpty());
+      awaitRoundRobin(() -> twoRounds(mesh::tcp));
+      assertThat(address.holders()).containsExactly(cluster.manager());
+    } finally {
+      address.delete();
     }
   }
 
@@ -476,7 +502,7 @@ class GuestHostIT {
     awaitRoutingMesh();
     assertSecret();
     assertEncryptedNetwork();
-    awaitRoute();
+    awaitRoute(guestAddress());
   }
 
   @Test
@@ -549,7 +575,7 @@ class GuestHostIT {
         .allMatch(response -> response.startsWith(ProbeClient.FAILED));
   }
 
-  private static void awaitRoute() {
+  private static void awaitRoute(String address) {
     Path ca = cluster.write("ca.pem", cluster.skep("swarm", "ca"));
     Command request =
         Command.of(
@@ -560,7 +586,7 @@ class GuestHostIT {
             "--cacert",
             ca.toString(),
             "--resolve",
-            "app.internal:443:" + guestAddress(),
+            "app.internal:443:" + address,
             "--write-out",
             "HTTP/%{http_version}",
             "https://app.internal/");

@@ -1,0 +1,399 @@
+package dev.skep.server.e2e;
+
+import static dev.skep.server.e2e.AddressFixture.PORT;
+import static dev.skep.server.e2e.RealCluster.skep;
+import static dev.skep.server.e2e.RouteFixture.SHOP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.ProxyService;
+import dev.skep.testbed.Engines;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
+import dev.skep.testbed.TestBed;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.Prerequisites;
+import io.vertx.core.http.HttpVersion;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests a floating address on three managers with ufw, from a client outside the cluster. No node
+ * is marked as down for missing its heartbeats, so no move depends on that.
+ */
+@Tag("scenario")
+@TestMethodOrder(OrderAnnotation.class)
+class FloatingAddressIT {
+  /** The limit of a failover on a busy machine. {@link FloatingAddressBenchmark} measures it. */
+  private static final Duration MAX_OUTAGE = Duration.ofSeconds(20);
+
+  private static RealCluster cluster;
+  private static TestBed bed;
+  private static Host outside;
+  private static Map<String, String> systemd;
+  private static RouteFixture routes;
+  private static RouteClient https;
+  private static AddressFixture address;
+
+  /** The holder at the start of the test. */
+  private Host holder;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    Prerequisites.ensureForFloatingAddresses();
+    bed =
+        TestBed.builder(directory.resolve("b"))
+            .engines(Engines.configuredOr(Engines.MIXED))
+            .registry(true)
+            .start();
+    outside = bed.registry().orElseThrow().host();
+    systemd = SimulatedSystemd.install(bed);
+    bed.hosts().parallelStream().forEach(RealCluster::enableUfw);
+    bed.hosts().forEach(host -> host.setEnvironment(systemd));
+    cluster = RealCluster.on(bed);
+    bed.hosts().forEach(host -> host.setEnvironment(Map.of()));
+    address = new AddressFixture(cluster, "public", bed.spareAddress(1));
+    routes = new RouteFixture(cluster, Repository.PACKAGES, Duration.ofDays(90), address.ip());
+    https = new RouteClient(routes.vertx(), address.ip(), HttpVersion.HTTP_1_1, routes.roots());
+    address.apply().orThrow();
+    address.awaitStandbys(2);
+    routes.apply("shop", AddressFixture.STACK, "--wait", "--timeout=3m").orThrow();
+  }
+
+  @AfterAll
+  static void stop() {
+    try (TestBed _ = bed) {
+      if (routes != null) {
+        routes.close();
+      }
+    }
+  }
+
+  @BeforeEach
+  void findHolder() {
+    holder = recover();
+  }
+
+  /** Undoes all faults, waits until every node can serve, and returns the holder. */
+  private static Host recover() {
+    bed.healAll();
+    for (Host host : bed.hosts()) {
+      if (!host.isUp()) {
+        host.boot();
+      } else if (!host.isEngineUp()) {
+        host.restartEngine();
+      }
+      if (!cluster.daemon(host).isAlive()) {
+        // The engine must not inherit these variables.
+        host.setEnvironment(systemd);
+        RealCluster.launchDaemon(host);
+        host.setEnvironment(Map.of());
+      }
+    }
+    cluster.await(
+        "all managers",
+        () -> bed.hosts().stream().allMatch(host -> RealCluster.countNodes(host, "Ready") == 3));
+    routes.awaitOnAllNodes(SHOP, _ -> true);
+    skep(bed.host(1), "wait", "service", "shop_web", "--timeout=2m").orThrow();
+    return address.awaitStandbys(2);
+  }
+
+  @Test
+  @Order(1)
+  void servesPublishedPortAndRouteWithCertificateOrderedThroughIt() throws IOException {
+    assertThat(https.get(SHOP).body()).containsIgnoringCase("x-forwarded-for: " + bed.gateway());
+    assertThat(routes.acme().orders()).isOne();
+    try (Socket socket = AddressClient.connect(address.ip(), PORT)) {
+      assertThat(AddressClient.get(socket)).isEqualTo(200);
+    }
+    assertThat(routes.skep("status").stdout()).contains(address.ip());
+    assertThat(holder.exec("ip", "route", "get", outside.address()).text())
+        .contains("src " + holder.address() + " ");
+  }
+
+  @Test
+  @Order(2)
+  void furtherIpv4AndIpv6AddressesAreSpreadOverTheOtherNodes() {
+    List<Host> hosts = List.of(outside, bed.host(1), bed.host(2), bed.host(3));
+    for (Host host : hosts) {
+      host.exec(
+              "ip",
+              "address",
+              "add",
+              "fd87::1%d/64".formatted(hosts.indexOf(host)),
+              "dev",
+              "eth0",
+              "nodad")
+          .orThrow();
+    }
+    AddressFixture ipv4 = new AddressFixture(cluster, "second", bed.spareAddress(2));
+    AddressFixture ipv6 = new AddressFixture(cluster, "third", "fd87::201");
+    try {
+      ipv4.apply().orThrow();
+      ipv6.apply().orThrow();
+
+      assertThat(List.of(holder, ipv4.awaitStandbys(2), ipv6.awaitStandbys(2)))
+          .doesNotHaveDuplicates();
+      assertThat(address.holders()).containsExactly(holder);
+      Host server = ipv6.holders().getFirst();
+      assertThat(server.exec("ip", "route", "get", "fd87::10").text()).doesNotContain(ipv6.ip());
+      // A process relays IPv6 clients, so the host's firewall applies to them.
+      server.exec("ufw", "allow", "443/tcp").orThrow();
+      String roots = routes.write("roots.pem", routes.roots()).toString();
+      outside
+          .exec(
+              "curl",
+              "-fsS",
+              "-m20",
+              "--noproxy",
+              "*",
+              "--cacert",
+              roots,
+              "--connect-to",
+              "::[fd87::201]:",
+              SHOP)
+          .orThrow();
+    } finally {
+      ipv4.delete();
+      ipv6.delete();
+    }
+  }
+
+  @Test
+  @Order(3)
+  void addressOfAnotherMachineIsReportedAndTakenOnlyOnceItIsFree() throws IOException {
+    AddressFixture used = new AddressFixture(cluster, "used", bed.spareAddress(3));
+    outside.exec("ip", "address", "add", used.ip() + "/32", "dev", "eth0").orThrow();
+    try (AddressMonitor monitor = new AddressMonitor(bed, used.ip())) {
+      used.apply().orThrow();
+
+      cluster.await(
+          "every node to report the conflict",
+          () ->
+              used.view()
+                      .findPath("nodes")
+                      .valueStream()
+                      .filter(node -> node.toString().contains("another machine"))
+                      .count()
+                  == 3);
+      assertThat(routes.skep("status").stdout()).contains("another machine");
+      assertThat(monitor.changes()).isEmpty();
+
+      outside.exec("ip", "address", "del", used.ip() + "/32", "dev", "eth0").orThrow();
+      used.awaitStandbys(2);
+      assertThat(monitor.changes()).isNotEmpty();
+    } finally {
+      used.delete();
+    }
+  }
+
+  @Test
+  @Order(4)
+  void staysDuringRestartOfItsDaemonAndAnElection() throws IOException {
+    try (AddressMonitor monitor = new AddressMonitor(bed, address.ip())) {
+      assertNoRequestFails(
+          "a restart and an election",
+          () -> {
+            Host leader = cluster.leader(holder);
+            cluster.daemon(holder).terminate();
+            cluster.daemon(holder).waitFor(RealCluster.TIMEOUT);
+            cluster.daemon(leader).kill();
+            recover();
+          });
+
+      assertThat(monitor.changes()).isEmpty();
+    }
+  }
+
+  @Test
+  @Order(5)
+  void leavesBeforeADrainAndDoesNotMoveBack() throws IOException {
+    // The connections reach different tasks, so at least one of those keeps running.
+    try (Socket first = AddressClient.connect(address.ip(), PORT);
+        Socket second = AddressClient.connect(address.ip(), PORT)) {
+      assertNoRequestFails(
+          "a drain",
+          () -> {
+            routes.skep("node", "drain", "--timeout=2m", holder.name()).orThrow();
+            assertThat(address.holders()).hasSize(1).doesNotContain(holder);
+          });
+      printOutcome(first);
+      printOutcome(second);
+    } finally {
+      routes.skep("node", "update", "--availability=active", holder.name()).orThrow();
+    }
+    assertThat(recover()).isNotEqualTo(holder);
+  }
+
+  private static void printOutcome(Socket open) {
+    long start = System.nanoTime();
+    String outcome;
+    try {
+      outcome = "status " + AddressClient.get(open);
+    } catch (IOException e) {
+      outcome = e.toString();
+    }
+    System.out.printf(
+        "a request on a connection from before the move: %s after %d ms%n",
+        outcome, (System.nanoTime() - start) / 1_000_000);
+  }
+
+  @Test
+  @Order(6)
+  void partitionEndsWithOneHolderThatTheNeighborsKnow() {
+    Host second = cluster.otherThan(holder);
+    bed.partition(Set.of(holder), Set.of(second, cluster.otherThan(holder, second)));
+    cluster.await("a holder on each side", () -> address.holders().size() == 2);
+    // The client sends to another machine until the remaining holder announces the address.
+    Command.of(
+            "ip",
+            "neighbor",
+            "replace",
+            address.ip(),
+            "dev",
+            bed.name(),
+            "lladdr",
+            hardwareAddress(outside),
+            "nud",
+            "reachable")
+        .run()
+        .orThrow();
+
+    bed.healPartitions();
+
+    cluster.await("one holder", MAX_OUTAGE, () -> address.holders().size() == 1);
+    cluster.await(
+        "the announcement",
+        MAX_OUTAGE,
+        () ->
+            AddressClient.arpEntry(address.ip())
+                .equals(
+                    address.holders().stream()
+                        .findFirst()
+                        .map(FloatingAddressIT::hardwareAddress)));
+    cluster.await("the route", () -> https.tryGet(SHOP).isPresent());
+  }
+
+  private static String hardwareAddress(Host host) {
+    return host.exec("ip", "-brief", "link", "show", "eth0").text().split(" +", -1)[2];
+  }
+
+  @Test
+  @Order(7)
+  void leavesNodeWithoutLink() {
+    assertFailover("a link loss", holder::cutLink);
+
+    assertThat(recover()).isNotEqualTo(holder);
+  }
+
+  @Test
+  @Order(8)
+  void leavesNodeWhoseProxyWasKilled() {
+    String proxy = RealCluster.containers(holder, ProxyService.NAME).getFirst();
+
+    assertFailover("a killed proxy", () -> holder.docker("kill", proxy).orThrow());
+  }
+
+  @Test
+  @Order(9)
+  void leavesNodeWhoseEngineWasKilled() {
+    assertFailover("a killed engine", holder::killEngine);
+  }
+
+  @Test
+  @Order(10)
+  void expiresOnNodeWhoseDaemonAndKeepalivedAreFrozen() {
+    try {
+      assertFailover(
+          "a freeze",
+          () -> {
+            cluster.daemon(holder).pause();
+            holder.signal("keepalived", "STOP");
+          });
+    } finally {
+      holder.signal("keepalived", "CONT");
+      cluster.daemon(holder).resume();
+    }
+  }
+
+  @Test
+  @Order(11)
+  void leavesBeforeAReboot() {
+    assertNoRequestFails(
+        "a reboot",
+        () -> {
+          SimulatedSystemd.shutDown(holder, true);
+          assertThat(recover()).isNotEqualTo(holder);
+        });
+  }
+
+  @Test
+  @Order(12)
+  void survivesPowerLossWithAndThenWithoutQuorum() {
+    Host next = assertFailover("a power loss", holder::killHard);
+    cluster.daemon(next).kill();
+    Host last = cluster.otherThan(holder, next);
+    cluster.await(
+        "the loss of the quorum", () -> skep(last, "status").stdout().contains("NoQuorum"));
+    assertThat(address.holders()).containsExactly(next);
+
+    holder = next;
+    assertFailover("a power loss without a quorum", next::killHard);
+
+    assertThat(recover()).isEqualTo(last);
+  }
+
+  @Test
+  @Order(13)
+  void swarmLeaveRemovesAddressAndKeepalived() {
+    assertThat(holder.runningProcesses("keepalived")).isNotEmpty();
+
+    assertFailover("swarm leave", () -> skep(holder, "swarm", "leave", "--force").orThrow());
+
+    cluster.await("keepalived to exit", () -> holder.runningProcesses("keepalived").isEmpty());
+  }
+
+  /** Checks that only another node has the address after a fault, and serves. Returns that node. */
+  private Host assertFailover(String description, Runnable fault) {
+    try (AddressClient route = AddressClient.ofRoute(address.ip(), https, SHOP);
+        AddressClient port = AddressClient.ofPort(address.ip(), PORT)) {
+      fault.run();
+      Instant start = Instant.now();
+      Host next = address.awaitMoveFrom(holder);
+      Instant moved = Instant.now();
+      route.awaitSuccessAfter(moved);
+      port.awaitSuccessAfter(moved);
+      System.out.printf(
+          "%s: first response after %d ms, only %s had the address after %d ms%n",
+          description,
+          route.awaitSuccessAfter(start).toMillis(),
+          next,
+          Duration.between(start, moved).toMillis());
+      assertThat(Duration.between(start, Instant.now())).isLessThan(MAX_OUTAGE);
+      return next;
+    }
+  }
+
+  private static void assertNoRequestFails(String description, Runnable operation) {
+    try (AddressClient route = AddressClient.ofRoute(address.ip(), https, SHOP);
+        AddressClient port = AddressClient.ofPort(address.ip(), PORT)) {
+      operation.run();
+      route.assertNoFailures("the route during " + description);
+      port.assertNoFailures("the published port during " + description);
+    }
+  }
+}
