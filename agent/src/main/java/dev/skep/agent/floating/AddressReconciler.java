@@ -144,23 +144,38 @@ final class AddressReconciler {
     if (!active) {
       return Optional.empty();
     }
-    try {
-      election.apply(instances);
-    } catch (VrrpException e) {
-      if (all.isEmpty()) {
-        throw e;
-      }
-      Reason failure = ReasonCode.KEEPALIVED_FAILED.of(String.valueOf(e.getMessage()));
-      statuses.replaceAll(it ->
-          it.readiness() == Readiness.UNABLE
-              ? it
-              : it.withReadiness(Readiness.UNABLE).withProblem(failure));
-    }
+    Optional<Reason> failure = apply(instances);
     for (int i = 0; i < all.size(); i++) {
-      logChange(all.get(i).assigned(), statuses.get(i));
+      AssignedAddress assigned = all.get(i).assigned();
+      statuses.set(i, withElectionState(assigned, statuses.get(i), failure));
+      logChange(assigned, statuses.get(i));
     }
     previous = statuses.stream().collect(Collectors.toMap(FloatingAddressStatus::id, it -> it));
     return Optional.of(new Outcome(List.copyOf(statuses), handingOver));
+  }
+
+  /** Returns the failure to report. A failed removal has no report, so it throws. */
+  private Optional<Reason> apply(List<VrrpInstance> instances) {
+    try {
+      election.apply(instances);
+      return Optional.empty();
+    } catch (VrrpException e) {
+      if (instances.isEmpty()) {
+        throw e;
+      }
+      return Optional.of(ReasonCode.KEEPALIVED_FAILED.of(String.valueOf(e.getMessage())));
+    }
+  }
+
+  /** A drain relies on the standbys, so a node outside the election must not appear as one. */
+  private FloatingAddressStatus withElectionState(
+      AssignedAddress assigned, FloatingAddressStatus status, Optional<Reason> failure) {
+    boolean joined = status.holding() || election.joined().contains(assigned.routerId());
+    return status.readiness() == Readiness.UNABLE || (joined && failure.isEmpty())
+        ? status
+        : status
+            .withReadiness(Readiness.UNABLE)
+            .withProblem(failure.orElseGet(ReasonCode.ADDRESS_PROBING::of));
   }
 
   private List<Observation> observe(NodeNetworks networks) {

@@ -184,7 +184,9 @@ public final class FloatingAddressAgent implements AutoCloseable {
           }
           lastError = "";
         } catch (RuntimeException e) {
-          if (!e.toString().equals(lastError)) {
+          if (e.toString().equals(lastError)) {
+            withdrawStatuses();
+          } else {
             LOG.error("cannot update the floating addresses; will retry", e);
           }
           lastError = e.toString();
@@ -196,6 +198,12 @@ public final class FloatingAddressAgent implements AutoCloseable {
     } finally {
       probe.interrupt();
     }
+  }
+
+  /** An outdated status would be misleading, and an unknown one delays the node's other reports. */
+  private synchronized void withdrawStatuses() {
+    outcome = Optional.of(new Outcome(List.of(), false));
+    onStatusChanged.run();
   }
 
   private synchronized boolean isClosed() {

@@ -62,7 +62,11 @@ final class ReadinessRules {
 
   static Decision decide(AssignedAddress assigned, NodeState node, AddressState address) {
     if (address.yielding()) {
-      return new Decision(Readiness.UNABLE, isolation(), false);
+      return new Decision(
+          Readiness.UNABLE,
+          ReasonCode.ADDRESS_NETWORK_FAILED.of(
+              "it has no contact with the cluster, and another candidate holds the address"),
+          false);
     }
     if (!address.holding() && address.conflict() != null) {
       return new Decision(Readiness.UNABLE, address.conflict(), false);

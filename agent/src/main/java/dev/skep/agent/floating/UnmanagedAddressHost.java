@@ -36,5 +36,10 @@ final class UnmanagedAddressHost implements AddressHost, AddressElection {
   }
 
   @Override
+  public Set<Integer> joined() {
+    return Set.of();
+  }
+
+  @Override
   public void close() {}
 }

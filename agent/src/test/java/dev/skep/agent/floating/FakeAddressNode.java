@@ -53,6 +53,8 @@ final class FakeAddressNode implements AddressHost, AddressElection, NodeChecks,
   final AtomicInteger passes = new AtomicInteger();
   volatile boolean holding;
   volatile boolean rebooted;
+  volatile boolean joined = true;
+  volatile boolean unreadable;
   volatile boolean proxyResponds = true;
   volatile Set<String> responders = Set.of();
   volatile @Nullable RuntimeException kernelFailure;
@@ -120,6 +122,9 @@ final class FakeAddressNode implements AddressHost, AddressElection, NodeChecks,
   @Override
   public Function<AssignedAddress, Binding> inspect() {
     passes.incrementAndGet();
+    if (unreadable) {
+      throw new IllegalStateException("cannot read the interfaces");
+    }
     return it ->
         new Binding("eth0", null, it.address().equals(ADDRESS.address()), List.of(), List.of());
   }
@@ -140,6 +145,11 @@ final class FakeAddressNode implements AddressHost, AddressElection, NodeChecks,
   @Override
   public Set<Integer> held() {
     return holding ? Set.of(ADDRESS.routerId()) : Set.of();
+  }
+
+  @Override
+  public Set<Integer> joined() {
+    return joined ? Set.of(ADDRESS.routerId()) : Set.of();
   }
 
   @Override

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.FloatingAddressStatus.Readiness;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.PartialSyncException;
@@ -15,6 +16,7 @@ import dev.skep.net.vrrp.VrrpInstance;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
@@ -87,6 +89,24 @@ class FloatingAddressAgentTest {
     node.holding = true;
     hold(networks(SERVING));
     assertThat(agent.holdings().values()).containsExactly(true);
+  }
+
+  @Test
+  void nodeIsNotAStandbyUntilItHasJoinedTheElection() {
+    node.joined = false;
+    assign(networks());
+    waitUntil(() -> node.history().contains(Readiness.READY));
+    awaitPasses();
+    awaitReport(Readiness.UNABLE);
+    node.joined = true;
+    awaitReport(Readiness.READY);
+  }
+
+  @Test
+  void lastingErrorWithdrawsTheReport() {
+    hold(networks());
+    node.unreadable = true;
+    waitUntil(() -> agent.statuses().equals(Optional.of(List.<FloatingAddressStatus>of())));
   }
 
   @Test

@@ -22,6 +22,9 @@ public interface AddressElection extends AutoCloseable {
    */
   Set<Integer> held();
 
+  /** Returns the router IDs of the elections in which the node has begun to take part. */
+  Set<Integer> joined();
+
   /** Stops the notifications. The node keeps its addresses and stays in the elections. */
   @Override
   void close();

@@ -108,6 +108,13 @@ public final class Keepalived implements AddressElection {
   }
 
   @Override
+  public synchronized Set<Integer> joined() {
+    return lastTick.isEmpty()
+        ? Set.of()
+        : configured.stream().map(VrrpInstance::routerId).collect(Collectors.toSet());
+  }
+
+  @Override
   public synchronized void apply(List<VrrpInstance> instances) {
     long now = System.nanoTime();
     clock = clock.plusNanos(Math.min(now - lastCallNanos, MAX_CLOCK_STEP.toNanos()));

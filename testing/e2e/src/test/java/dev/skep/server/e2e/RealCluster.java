@@ -117,6 +117,10 @@ public final class RealCluster implements AutoCloseable {
    * the machine is.
    */
   void setMissedHeartbeats(int number) throws IOException {
+    setMissedHeartbeats(host(1), number);
+  }
+
+  void setMissedHeartbeats(Host manager, int number) throws IOException {
     Path manifest =
         Files.writeString(
             host(1).directory().resolve("cluster.yml"),
@@ -127,7 +131,7 @@ public final class RealCluster implements AutoCloseable {
             spec: {missedHeartbeats: %d}
             """
                 .formatted(number));
-    skep(host(1), "apply", "-f", manifest.toString()).orThrow();
+    skep(manager, "apply", "-f", manifest.toString()).orThrow();
   }
 
   /**

@@ -40,6 +40,15 @@ public final class SimulatedSystemd {
     return Map.of("NOTIFY_SOCKET", "/run/systemd-notify", "PATH", path);
   }
 
+  /** Stops skepd as {@code systemctl stop} does. */
+  static void stopDaemon(Host host) {
+    host.exec("sh", "-c", "echo 1 skepd.service stop running >/run/" + JOBS).orThrow();
+    HostProcess daemon = host.process("skepd").orElseThrow();
+    daemon.terminate();
+    daemon.waitFor(STOP_TIMEOUT);
+    host.exec("rm", "/run/" + JOBS).orThrow();
+  }
+
   /**
    * Stops a host in systemd's order: skepd, the engine with its containers, and then the rest.
    *
