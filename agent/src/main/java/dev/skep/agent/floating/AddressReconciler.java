@@ -37,7 +37,7 @@ final class AddressReconciler {
   private final AddressHost host;
   private final AddressElection election;
   private final MoveHooks hooks;
-  private final NodeChecks checks;
+  private final ServingChecks checks;
   private final ServingMonitor serving;
   private final Timing timing;
   private final Runnable wake;
@@ -93,7 +93,7 @@ final class AddressReconciler {
       AddressHost host,
       AddressElection election,
       MoveHooks hooks,
-      NodeChecks checks,
+      ServingChecks checks,
       ServingMonitor serving,
       Timing timing,
       Runnable wake) {

@@ -52,13 +52,13 @@ public final class FloatingAddressAgent implements AutoCloseable {
    * @param onStatusChanged called when {@link #statuses} has changed; must not block
    */
   public FloatingAddressAgent(
-      AddressHost host, NodeChecks checks, MoveHooks hooks, Runnable onStatusChanged) {
+      AddressHost host, ServingChecks checks, MoveHooks hooks, Runnable onStatusChanged) {
     this(host, checks, hooks, onStatusChanged, Timing.DEFAULT);
   }
 
   FloatingAddressAgent(
       AddressHost host,
-      NodeChecks checks,
+      ServingChecks checks,
       MoveHooks hooks,
       Runnable onStatusChanged,
       Timing timing) {

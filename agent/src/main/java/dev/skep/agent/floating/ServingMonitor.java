@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class ServingMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ServingMonitor.class);
 
-  private final NodeChecks checks;
+  private final ServingChecks checks;
   private final Timing timing;
   private final Runnable onChanged;
   private @Nullable NodeNetworks assigned;
@@ -42,7 +42,7 @@ final class ServingMonitor {
   /** When the cluster last had no proxy, or empty if this node's proxy has served since. */
   private OptionalLong noProxyAtNanos = OptionalLong.empty();
 
-  ServingMonitor(NodeChecks checks, Timing timing, Runnable onChanged) {
+  ServingMonitor(ServingChecks checks, Timing timing, Runnable onChanged) {
     this.checks = checks;
     this.timing = timing;
     this.onChanged = onChanged;

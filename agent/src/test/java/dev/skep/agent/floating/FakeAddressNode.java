@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A host whose checks and election results are set by a test. */
-final class FakeAddressNode implements AddressHost, AddressElection, NodeChecks, DataPlane {
+final class FakeAddressNode implements AddressHost, AddressElection, ServingChecks, DataPlane {
   static final Id SELF = new Id(0, 1);
   static final Id PEER = new Id(0, 2);
   static final String PEER_MAC = "02:00:00:00:00:02";

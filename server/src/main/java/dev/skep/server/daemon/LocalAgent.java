@@ -11,7 +11,7 @@ import dev.skep.agent.floating.FloatingAddressAgent;
 import dev.skep.agent.floating.HookExecutor;
 import dev.skep.agent.floating.MoveHookManager;
 import dev.skep.agent.floating.MoveHooks;
-import dev.skep.agent.floating.NodeChecks;
+import dev.skep.agent.floating.ServingChecks;
 import dev.skep.agent.history.DiskSampler;
 import dev.skep.agent.history.HistoryRecorder;
 import dev.skep.agent.history.MetricHistory;
@@ -605,7 +605,7 @@ final class LocalAgent implements NodeAgent {
     return agent.startPinnedTasks();
   }
 
-  private final class LocalChecks implements NodeChecks {
+  private final class LocalChecks implements ServingChecks {
     @Override
     public CheckState.Result engine() {
       return engineProbe.result();

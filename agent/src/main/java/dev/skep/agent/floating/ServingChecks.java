@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** The agent's observations that decide whether the node can serve. None needs a manager. */
-public interface NodeChecks {
+public interface ServingChecks {
   /** Returns whether the engine responds and its disk works. Does not block. */
   Result engine();
 
