@@ -10,8 +10,10 @@ import dev.skep.net.vrrp.AddressElection;
 import dev.skep.net.vrrp.Keepalived;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  * @param directory the directory for keepalived's files, on a tmpfs
  */
 public record KernelAddressHost(Path directory) implements AddressHost {
+  /**
+   * The time for keepalived to delete an address after its marker. In between, an address that was
+   * never renewed looks like one that the administrator has configured.
+   */
+  private static final Duration RELEASE_TIME = Duration.ofMillis(100);
+
   @Override
   public AddressElection election(AddressElection.Listener listener) {
     return new Keepalived(NetworkNamespace.CURRENT, directory, listener);
@@ -38,6 +46,12 @@ public record KernelAddressHost(Path directory) implements AddressHost {
       InetAddress address = InetAddress.ofLiteral(assigned.address());
       HostInterfaces.Selection selection =
           host.select(address, assigned.interfaceName(), assigned.hasHook());
+      if (selection.problem() == HostInterfaces.Problem.CONFIGURED) {
+        LockSupport.parkNanos(RELEASE_TIME.toNanos());
+        selection =
+            HostInterfaces.read(NetworkNamespace.CURRENT)
+                .select(address, assigned.interfaceName(), assigned.hasHook());
+      }
       String name = selection.interfaceName();
       return new Binding(
           name,
