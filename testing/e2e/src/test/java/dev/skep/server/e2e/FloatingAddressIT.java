@@ -359,12 +359,125 @@ class FloatingAddressIT {
 
   @Test
   @Order(13)
-  void swarmLeaveRemovesAddressAndKeepalived() {
+  void staysDuringAnUpdateOfTheProxy() throws IOException {
+    try (AddressMonitor monitor = new AddressMonitor(bed, address.ip())) {
+      assertNoRequestFails(
+          "an update of the proxy",
+          () -> routes.skep("service", "update", "--force", ProxyService.NAME).orThrow());
+      assertThat(monitor.changes()).isEmpty();
+    }
+  }
+
+  @Test
+  @Order(14)
+  void leavesBeforeSystemdStopsTheDaemon() {
+    assertNoRequestFails(
+        "systemctl stop",
+        () -> {
+          SimulatedSystemd.stopDaemon(holder);
+          assertThat(address.holders()).hasSize(1).doesNotContain(holder);
+        });
+  }
+
+  @Test
+  @Order(15)
+  void staysOnLockedManagersUntilTheProxyFreezesOrTheNodeIsMarkedDown() throws IOException {
+    String proxy = RealCluster.containers(holder, ProxyService.NAME).getFirst();
+    String pid = holder.docker("inspect", "-f", "{{.State.Pid}}", proxy).orThrow().text();
+    routes.skep("swarm", "update", "--autolock").orThrow();
+    String key = routes.skep("swarm", "unlock-key", "-q").orThrow().text();
+    Host second = cluster.otherThan(holder);
+    List<Host> locked = List.of(holder, second, cluster.otherThan(holder, second));
+    try {
+      try (AddressMonitor monitor = new AddressMonitor(bed, address.ip())) {
+        assertNoRequestFails(
+            "a restart without a quorum",
+            () -> {
+              locked.forEach(host -> cluster.daemon(host).kill());
+              cluster.startDaemons();
+              cluster.await(
+                  "the checks of the new daemons",
+                  () ->
+                      locked.stream()
+                          .allMatch(host ->
+                              cluster
+                                  .daemon(host)
+                                  .logTail(10)
+                                  .matches("(?s).*no manager responded.*this node is ready.*")));
+            });
+        assertThat(monitor.changes()).isEmpty();
+      }
+      holder.exec("kill", "-STOP", pid).orThrow();
+      Host next = address.awaitMoveFrom(holder);
+      holder.exec("kill", "-CONT", pid).orThrow();
+
+      List<Host> majority = locked.stream().filter(host -> !host.equals(next)).toList();
+      majority.parallelStream()
+          .forEach(host -> RealCluster.skepWithInput(key, host, "swarm", "unlock").orThrow());
+      cluster.setMissedHeartbeats(majority.getFirst(), RealCluster.DEFAULT_MISSED_HEARTBEATS);
+      address.awaitMoveFrom(next);
+    } finally {
+      holder.exec("kill", "-CONT", pid);
+      locked.parallelStream()
+          .forEach(host -> RealCluster.skepWithInput(key, host, "swarm", "unlock"));
+      cluster.await(
+          "autolock to be disabled",
+          () -> routes.skep("swarm", "update", "--autolock=false").succeeded());
+      cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
+    }
+  }
+
+  @Test
+  @Order(16)
+  void staysWhenTheLastRouteIsRemovedAndTheFirstIsAdded() throws IOException {
+    try (AddressMonitor monitor = new AddressMonitor(bed, address.ip());
+        AddressClient port = AddressClient.ofPort(address.ip(), PORT)) {
+      try {
+        routes.apply("shop", AddressFixture.STACK.replaceAll(" *x-skep.*", "")).orThrow();
+        routes
+            .skep("delete", "-f", bed.host(1).directory().resolve("ingress.yml").toString())
+            .orThrow();
+        cluster.await(
+            "the proxy's removal",
+            () ->
+                !routes.skep("service", "inspect", ProxyService.NAME).succeeded()
+                    && RealCluster.containers(holder, ProxyService.NAME).isEmpty());
+      } finally {
+        routes.setPersistConfig(false);
+        routes.apply("shop", AddressFixture.STACK).orThrow();
+      }
+      recover();
+      port.assertNoFailures("the published port while the routes change");
+      assertThat(monitor.changes()).isEmpty();
+    }
+  }
+
+  @Test
+  @Order(17)
+  void forcedRemovalAndSwarmLeaveRemoveAddressAndKeepalived() {
     assertThat(holder.runningProcesses("keepalived")).isNotEmpty();
+    Host manager = cluster.otherThan(holder);
+    skep(manager, "node", "demote", holder.name()).orThrow();
 
+    Host next =
+        assertFailover(
+            "a forced removal",
+            () ->
+                cluster.await(
+                    "the removal",
+                    () -> skep(manager, "node", "rm", "--force", holder.name()).succeeded()));
+    awaitCleanup();
+
+    holder = next;
     assertFailover("swarm leave", () -> skep(holder, "swarm", "leave", "--force").orThrow());
+    awaitCleanup();
+  }
 
+  private void awaitCleanup() {
     cluster.await("keepalived to exit", () -> holder.runningProcesses("keepalived").isEmpty());
+    cluster.await(
+        "the removal of its device",
+        () -> !holder.exec("ip", "link", "show", "skep-vrrp").succeeded());
   }
 
   /** Checks that only another node has the address after a fault, and serves. Returns that node. */
