@@ -2,7 +2,7 @@ package dev.skep.agent.floating;
 
 /**
  * The state of a repeated check. Failures are counted instead of timed, because time also passes
- * while the daemon is starved or frozen. A killed process fails its checks at once and a slow one
+ * while the daemon is starved or frozen. A killed process fails its checks quickly and a slow one
  * only after their timeouts, so one threshold gives the slow one much longer.
  *
  * @param failures the number of consecutive failures, up to {@link #FAILURE_THRESHOLD}

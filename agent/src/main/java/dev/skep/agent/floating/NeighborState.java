@@ -47,7 +47,7 @@ record NeighborState(
     int clean = unknown.isEmpty() ? Math.min(cleanProbes + 1, PROBES_UNTIL_UNUSED) : 0;
     boolean contested = unknown.size() < responders.size() && (isolated || !hasLeader);
     int count = contested && holding ? duplicates + 1 : 0;
-    // Of two holders, the one with less contact to the cluster yields first. A single duplicate is
+    // The holder with less contact to the cluster yields first. A single duplicate is
     // normal during a move.
     int limit = 2 + (hasLeader ? 3 : 0) + (isolated ? 0 : 6);
     return new NeighborState(
