@@ -3,6 +3,8 @@ package dev.skep.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.process.Wait;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.net.PemTrustOptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -10,13 +12,13 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
@@ -25,6 +27,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
  * A client outside the cluster that opens ten connections per second to a floating IPv4 address. It
@@ -35,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 final class AddressClient implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofMillis(100);
   private static final int TIMEOUT_MILLIS = 5_000;
+  private static final int HTTPS_PORT = 443;
 
   /**
    * A request that is older at a move was already stuck, so the move does not explain its failure.
@@ -94,19 +99,35 @@ final class AddressClient implements AutoCloseable {
         });
   }
 
-  /** Starts HTTPS requests with a client of the same address, and waits for the first success. */
-  static AddressClient ofRoute(String address, RouteClient client, String url) {
+  /** Starts HTTPS requests to the root of a route, and waits for the first success. */
+  static AddressClient ofRoute(String address, RouteFixture routes, String url) {
+    String host = URI.create(url).getHost();
+    SSLSocketFactory tls = socketFactory(routes);
+    // A connection pool would queue new requests behind those that have timed out.
     return new AddressClient(
         address,
-        () ->
-            client
-                .send(url, Map.of("Connection", "close"))
-                .await(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .status());
+        () -> {
+          try (Socket plain = connect(address, HTTPS_PORT);
+              Socket socket = tls.createSocket(plain, host, HTTPS_PORT, true)) {
+            return get(socket, host);
+          }
+        });
+  }
+
+  private static SSLSocketFactory socketFactory(RouteFixture routes) {
+    PemTrustOptions roots = new PemTrustOptions().addCertValue(Buffer.buffer(routes.roots()));
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, roots.getTrustManagerFactory(routes.vertx()).getTrustManagers(), null);
+      return context.getSocketFactory();
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot load the root certificates", e);
+    }
   }
 
   static Socket connect(String address, int port) throws IOException {
     Socket socket = new Socket(Proxy.NO_PROXY);
+    socket.setTcpNoDelay(true);
     socket.setSoTimeout(TIMEOUT_MILLIS);
     socket.connect(new InetSocketAddress(address, port), TIMEOUT_MILLIS);
     return socket;
@@ -114,7 +135,12 @@ final class AddressClient implements AutoCloseable {
 
   /** Sends the first request of a connection, and returns the status of the response. */
   static int get(Socket socket) throws IOException {
-    socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+    return get(socket, socket.getInetAddress().getHostAddress());
+  }
+
+  private static int get(Socket socket, String host) throws IOException {
+    String request = "GET / HTTP/1.0\r\nHost: " + host + "\r\n\r\n";
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     String status =
         new BufferedReader(
                 new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))

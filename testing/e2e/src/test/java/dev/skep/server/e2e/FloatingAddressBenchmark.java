@@ -10,11 +10,11 @@ import dev.skep.testbed.Repository;
 import dev.skep.testbed.measurement.MeasurementLog;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
-import io.vertx.core.http.HttpVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -100,10 +100,6 @@ public final class FloatingAddressBenchmark {
     return address.awaitStandbys(1);
   }
 
-  private RouteClient newClient(String ip) {
-    return new RouteClient(routes.vertx(), ip, HttpVersion.HTTP_1_1, routes.roots());
-  }
-
   private void measureFailovers(int rounds, boolean quorum) throws InterruptedException {
     String name = "failover %s a quorum".formatted(quorum ? "with" : "without");
     Host manager = cluster.host(1);
@@ -117,10 +113,8 @@ public final class FloatingAddressBenchmark {
       startBaseline(holder, DEFAULT_PRIORITY + 1);
       cluster.await("the baseline's address", () -> holder.hasAddress(baseline));
       HostProcess backup = startBaseline(cluster.otherThan(manager, holder), DEFAULT_PRIORITY);
-      try (RouteClient first = newClient(address.ip());
-          RouteClient second = newClient(baseline);
-          AddressClient skep = AddressClient.ofRoute(address.ip(), first, SHOP);
-          AddressClient keepalived = AddressClient.ofRoute(baseline, second, SHOP)) {
+      try (AddressClient skep = AddressClient.ofRoute(address.ip(), routes, SHOP);
+          AddressClient keepalived = AddressClient.ofRoute(baseline, routes, SHOP)) {
         // The backup receives advertisements first. The rounds cover all phases of their interval.
         Thread.sleep(INTERVAL.multipliedBy(2L * rounds + round).dividedBy(rounds));
         assertThat(address.holders()).containsExactly(holder);
@@ -153,9 +147,12 @@ public final class FloatingAddressBenchmark {
             BASELINE, "sh", "-ec", START_BASELINE, Integer.toString(priority), baseline));
   }
 
-  /** Prints the results of a round, and returns the seconds until a new request had succeeded. */
+  /**
+   * Stops a client, prints its results, and returns the seconds until a new request had succeeded.
+   */
   private static double report(String name, AddressClient client, Instant loss) {
     Duration outage = client.awaitSuccessAfter(loss);
+    client.close();
     List<AddressClient.Request> later =
         client.requests().stream().filter(it -> it.start().isAfter(loss.plus(outage))).toList();
     double seconds = outage.toMillis() / 1000.0;
@@ -166,6 +163,13 @@ public final class FloatingAddressBenchmark {
         later.size(),
         later.stream().filter(it -> !it.succeeded()).count(),
         later.stream().filter(it -> it.duration().toSeconds() >= 1).count());
+    later.stream()
+        .filter(it -> !it.succeeded())
+        .max(Comparator.comparing(AddressClient.Request::start))
+        .ifPresent(last ->
+            System.out.printf(
+                "  the last failed request started %d ms after the power loss: %s%n",
+                Duration.between(loss, last.start()).toMillis(), last.failure()));
     return seconds;
   }
 
@@ -177,8 +181,7 @@ public final class FloatingAddressBenchmark {
     cluster.setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
     int loops = LOOPS_PER_CORE * Runtime.getRuntime().availableProcessors();
     try (AddressMonitor monitor = new AddressMonitor(cluster.bed(), address.ip());
-        RouteClient https = newClient(address.ip());
-        AddressClient client = AddressClient.ofRoute(address.ip(), https, SHOP)) {
+        AddressClient client = AddressClient.ofRoute(address.ip(), routes, SHOP)) {
       List<HostProcess> load =
           IntStream.range(0, loops)
               .mapToObj(

@@ -482,7 +482,7 @@ class FloatingAddressIT {
 
   /** Checks that only another node has the address after a fault, and serves. Returns that node. */
   private Host assertFailover(String description, Runnable fault) {
-    try (AddressClient route = AddressClient.ofRoute(address.ip(), https, SHOP);
+    try (AddressClient route = AddressClient.ofRoute(address.ip(), routes, SHOP);
         AddressClient port = AddressClient.ofPort(address.ip(), PORT)) {
       fault.run();
       Instant start = Instant.now();
@@ -502,7 +502,7 @@ class FloatingAddressIT {
   }
 
   private static void assertNoRequestFails(String description, Runnable operation) {
-    try (AddressClient route = AddressClient.ofRoute(address.ip(), https, SHOP);
+    try (AddressClient route = AddressClient.ofRoute(address.ip(), routes, SHOP);
         AddressClient port = AddressClient.ofPort(address.ip(), PORT)) {
       operation.run();
       route.assertNoFailures("the route during " + description);
