@@ -7,6 +7,7 @@ import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.AssignedAddress;
 import dev.skep.controllers.placement.AddressCandidates;
+import dev.skep.controllers.placement.AddressHandover;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -57,7 +58,10 @@ final class AddressAssignments {
     for (Node node : state.nodesById()) {
       int rank = ranking.indexOf(node.id());
       boolean takesPart = rank >= 0 || candidates.holds(node);
-      if (takesPart || candidates.matches(node)) {
+      // A provider routes the address to the last holder until its successor's hook has succeeded.
+      boolean routed =
+          address.spec().onMove() != null && AddressHandover.isLastHolder(address, node);
+      if (takesPart || routed || candidates.matches(node)) {
         byNode
             .computeIfAbsent(node.id(), _ -> new ArrayList<>())
             .add(

@@ -3,7 +3,9 @@ package dev.skep.controllers.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.FloatingAddressStatus;
+import dev.skep.api.model.FloatingAddressStatus.HookState;
 import dev.skep.api.model.FloatingAddressStatus.Readiness;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
@@ -20,9 +22,12 @@ import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.ingress.FloatingAddressController;
 import dev.skep.controllers.placement.AddressCandidates;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -105,6 +110,28 @@ class AddressAssignmentsTest {
 
     cluster.reportNetwork("a", it -> it);
     assertThat(assigned("b").getFirst().candidates()).hasSize(2);
+  }
+
+  @Test
+  void excludedHolderKeepsARoutedAddressUntilTheHookOfItsSuccessorHasSucceeded() {
+    FloatingAddress.Hook hook =
+        new FloatingAddress.Hook(
+            "cloud:1", List.of("assign"), Map.of(), Map.of(), Duration.ofMinutes(1));
+    cluster.floatingAddress(
+        "x", it -> it.withOnMove(hook).withConstraints(List.of("node.hostname!=a")));
+    reportHolder("a", HookState.SUCCEEDED);
+
+    cluster.reportAddress("a", "x", it -> it);
+    reportHolder("b", HookState.PENDING);
+    assertThat(assigned("a").getFirst().candidates()).doesNotContain(Samples.id("a"));
+
+    reportHolder("b", HookState.SUCCEEDED);
+    assertThat(assigned("a")).isEmpty();
+  }
+
+  private void reportHolder(String node, HookState hook) {
+    cluster.reportAddress(node, "x", it -> HOLDING.apply(it).withHook(hook));
+    cluster.reconcile(new FloatingAddressController(), Samples.id("x"));
   }
 
   @Test

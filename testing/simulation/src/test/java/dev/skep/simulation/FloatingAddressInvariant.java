@@ -67,7 +67,7 @@ final class FloatingAddressInvariant implements Invariant {
                           it -> it.id().equals(held.id()) && it.candidates().contains(node.id())),
                   "a holder stays in the election",
                   held));
-      assigned.forEach(it -> checkPeers(state, it));
+      assigned.forEach(it -> checkPeers(state, node, it));
     }
     for (Mutation mutation :
         commit.planned().map(it -> it.transaction().mutations()).orElse(List.of())) {
@@ -84,12 +84,13 @@ final class FloatingAddressInvariant implements Invariant {
     }
   }
 
-  private static void checkPeers(ClusterState state, AssignedAddress assigned) {
+  /** An excluded node is not in its own list, which makes it withdraw. */
+  private static void checkPeers(ClusterState state, Node node, AssignedAddress assigned) {
     for (Node peer : state.nodesById()) {
       boolean takesPart =
           !peer.meta().labels().containsKey("zone")
               || peer.floatingAddress(assigned.id())
-                  .filter(it -> it.readiness() != Readiness.UNABLE)
+                  .filter(it -> it.readiness() != Readiness.UNABLE && !peer.equals(node))
                   .isPresent();
       require(
           !takesPart || assigned.candidates().contains(peer.id()),

@@ -75,10 +75,11 @@ final class SimAddressElection {
     return holding(address).map(it -> it.host).toList();
   }
 
-  /** Returns the hosts to which clients connect. */
+  /** Returns the hosts to which clients connect. A host accepts only its assigned addresses. */
   List<SimHost> entryPoints(Id address) {
     return Optional.ofNullable(hookTargets.get(address))
-        .map(List::of)
+        .map(host ->
+            on(host).filter(it -> it.assigned.id().equals(address)).map(it -> it.host).toList())
         .orElseGet(() -> holders(address));
   }
 
