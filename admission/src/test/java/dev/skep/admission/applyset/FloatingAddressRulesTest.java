@@ -165,6 +165,25 @@ class FloatingAddressRulesTest {
   }
 
   @Test
+  void addressCannotChangeToOneThatAConcurrentRequestCreates() {
+    fixture.request(apply("edge", FRONT));
+    Transaction change =
+        fixture.evaluate(apply("edge", address("front", "10.0.0.51"))).transaction();
+    fixture.request(apply("other", address("second", "10.0.0.51")));
+
+    assertThat(fixture.commit(change)).isInstanceOf(TransactionOutcome.Rejected.class);
+  }
+
+  @Test
+  void addressesCanBeSwappedInOneApply() {
+    fixture.request(apply("edge", FRONT, address("second", "10.0.0.51")));
+
+    fixture.request(apply("edge", address("front", "10.0.0.51"), address("second", "10.0.0.50")));
+
+    assertThat(stored().spec().address()).isEqualTo("10.0.0.51");
+  }
+
+  @Test
   void numberOfAddressesIsLimited() {
     fixture.request(
         apply(

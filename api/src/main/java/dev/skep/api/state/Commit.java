@@ -54,9 +54,9 @@ final class Commit {
         return reject(tx.id(), new TransactionOutcome.Rejected(rejection));
       }
     }
-    @Nullable String routeConflict = new UniquenessRules(draft).checkRoutes(tx.mutations());
-    if (routeConflict != null) {
-      return reject(tx.id(), new TransactionOutcome.Rejected(routeConflict));
+    @Nullable String duplicate = new UniquenessRules(draft).checkWritten(tx.mutations());
+    if (duplicate != null) {
+      return reject(tx.id(), new TransactionOutcome.Rejected(duplicate));
     }
     AddressHistory.record(before, draft);
     TransactionOutcome outcome = new TransactionOutcome.Accepted(draft.revision());

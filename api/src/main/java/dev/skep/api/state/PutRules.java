@@ -2,7 +2,6 @@ package dev.skep.api.state;
 
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
-import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
@@ -37,7 +36,6 @@ final class PutRules {
       case Ingress ingress
           when persistsKeys(ingress) && state.all(Kind.CLUSTER).anyMatch(PutRules::isLocked) ->
           Ingress.AUTOLOCK_CONFLICT;
-      case FloatingAddress address -> checkRouterId(state, address);
       case ServiceRevision revision when existing.isPresent() ->
           "service revision " + revision.id() + " already exists and is immutable";
       case ServiceRevision revision -> checkFileReferences(state, revision.spec());
@@ -46,17 +44,6 @@ final class PutRules {
       case Volume volume -> new VolumeRules(state).checkPut(volume, existing);
       default -> null;
     };
-  }
-
-  /** Concurrent requests allocate the same ID, and neither has checked the other's address. */
-  private static @Nullable String checkRouterId(StateDraft state, FloatingAddress address) {
-    return state
-            .all(Kind.FLOATINGADDRESS)
-            .map(FloatingAddress.class::cast)
-            .anyMatch(it -> it.routerId() == address.routerId() && !it.id().equals(address.id()))
-        ? "another floating address was created at the same time as %s; try again"
-            .formatted(address.meta().name())
-        : null;
   }
 
   private static boolean isLocked(Resource resource) {

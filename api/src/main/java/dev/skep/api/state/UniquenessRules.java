@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -17,8 +18,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces that names, routing mesh ports, routes, and subnets each have a single owner. The
- * methods return a description of the conflict, or null if there is none.
+ * Enforces that names, routing mesh ports, routes, subnets, and floating addresses each have a
+ * single owner. The methods return a description of the conflict, or null if there is none.
  *
  * @param draft the state to check against
  */
@@ -68,23 +69,45 @@ record UniquenessRules(StateDraft draft) {
   }
 
   /**
-   * Checks the routes of the services that a transaction has written. Returns the conflict, or null
-   * if there is none. It runs after the last mutation, so that services can swap routes.
+   * Checks the routes and floating addresses that a transaction has written. Returns the conflict,
+   * or null if there is none. It runs after the last mutation, so that their owners can swap them.
    */
-  @Nullable String checkRoutes(List<Mutation> applied) {
+  @Nullable String checkWritten(List<Mutation> applied) {
     for (Mutation mutation : applied) {
-      if (mutation instanceof Mutation.Put(Service written)) {
-        Optional<String> conflict =
-            draft.findService(written.id()).filter(service -> !service.isRemoving()).stream()
-                .flatMap(service -> ServiceRoute.of(service.id(), draft.specOf(service.revision())))
-                .flatMap(entry -> entry.findConflict(draft.routes(entry.route().host())).stream())
-                .findFirst();
-        if (conflict.isPresent()) {
-          return conflict.get();
-        }
+      Optional<String> conflict =
+          switch (mutation) {
+            case Mutation.Put(Service written) -> findRouteConflict(written);
+            case Mutation.Put(FloatingAddress written) -> findAddressConflict(written);
+            default -> Optional.empty();
+          };
+      if (conflict.isPresent()) {
+        return conflict.get();
       }
     }
     return null;
+  }
+
+  private Optional<String> findRouteConflict(Service written) {
+    return draft.findService(written.id()).filter(service -> !service.isRemoving()).stream()
+        .flatMap(service -> ServiceRoute.of(service.id(), draft.specOf(service.revision())))
+        .flatMap(entry -> entry.findConflict(draft.routes(entry.route().host())).stream())
+        .findFirst();
+  }
+
+  /** Admission cannot require that no other floating address is created in the meantime. */
+  private Optional<String> findAddressConflict(FloatingAddress written) {
+    String address = written.spec().address();
+    return draft
+        .all(Kind.FLOATINGADDRESS)
+        .map(FloatingAddress.class::cast)
+        .filter(it -> !it.id().equals(written.id()))
+        .filter(it ->
+            it.routerId() == written.routerId()
+                || (!address.isEmpty() && it.spec().address().equals(address)))
+        .findAny()
+        .map(_ ->
+            "floating address %s conflicts with one that was just created; try again"
+                .formatted(written.meta().name()));
   }
 
   private String describeOwner(Node.Port port) {
