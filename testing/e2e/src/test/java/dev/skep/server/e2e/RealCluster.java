@@ -156,10 +156,10 @@ public final class RealCluster implements AutoCloseable {
     Host manager = host(1);
     await("all nodes to be ready", () -> countNodes(manager, "Ready") == bed.hosts().size());
     setMissedHeartbeats(DEFAULT_MISSED_HEARTBEATS);
+    await("all stacks to be removed", () -> removeAll(manager, "stack", "{{.Name}}"));
+    // Routes that outlive the Ingress would use the public ACME server and proxy image.
     deleteIngress();
-    await(
-        "all stacks and services to be removed",
-        () -> removeAll(manager, "stack", "{{.Name}}") && removeAll(manager, "service", "{{.ID}}"));
+    await("all services to be removed", () -> removeAll(manager, "service", "{{.ID}}"));
     await(
         "all containers to stop",
         () ->

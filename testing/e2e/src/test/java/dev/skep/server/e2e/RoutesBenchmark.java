@@ -3,6 +3,7 @@ package dev.skep.server.e2e;
 import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static dev.skep.server.e2e.RouteFixture.SHOP;
 
+import dev.skep.api.model.ProxyService;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
@@ -90,10 +91,11 @@ public final class RoutesBenchmark {
     Path directory = Files.createTempDirectory("skep");
     try (TestBed bed = TestBed.builder(directory.resolve("b")).registry(true).start()) {
       RealCluster cluster = RealCluster.on(bed);
+      // The fixture's Ingress starts the proxy.
+      checkClusterWithoutRoutes(cluster);
       try (RouteFixture routes =
           new RouteFixture(cluster, Repository.PACKAGES, Duration.ofDays(90))) {
         RoutesBenchmark benchmark = new RoutesBenchmark(cluster, routes);
-        benchmark.checkClusterWithoutRoutes();
         routes.deployShop(1, "start-first");
         routes.awaitOnAllNodes(SHOP, _ -> true);
         benchmark.compareWithTraefik(benchmark.deployTraefik(traefik));
@@ -104,10 +106,11 @@ public final class RoutesBenchmark {
     }
   }
 
-  private void checkClusterWithoutRoutes() {
+  private static void checkClusterWithoutRoutes(RealCluster cluster) {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-    List<String> found = new ArrayList<>(routes.proxies());
-    for (Host node : routes.nodes()) {
+    List<String> found = new ArrayList<>();
+    for (Host node : cluster.bed().hosts()) {
+      found.addAll(RealCluster.containers(node, ProxyService.NAME));
       String pid = Long.toString(cluster.daemon(node).pid());
       Command.of(jcmd, pid, "Thread.print")
           .run()

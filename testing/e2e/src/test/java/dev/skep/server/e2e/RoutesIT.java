@@ -338,7 +338,7 @@ class RoutesIT {
 
   @Test
   @Order(10)
-  void removingLastRouteRemovesProxyAndItsFiles() throws IOException {
+  void removingRoutesAndIngressRemovesProxyAndItsFiles() throws IOException {
     Host host = cluster.host(1);
     String format = "{{range .Mounts}}{{println .Source}}{{end}}";
     List<String> mounts =
