@@ -85,7 +85,7 @@ public final class SuspensionAdmission {
       throw Rejection.notFound(
           state.routes(Route.wildcardOf(host)).isEmpty()
               ? "no route has the host %s; list the routes with 'skep route ls'".formatted(host)
-              : "host %s has no route of its own; specify its wildcard '%s'"
+              : "host %s is served only by a wildcard route; specify '%s'"
                   .formatted(host, Route.wildcardOf(host)));
     }
     return suspension;

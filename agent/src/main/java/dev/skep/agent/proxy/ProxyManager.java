@@ -188,7 +188,7 @@ public final class ProxyManager implements AutoCloseable {
 
   /**
    * Returns whether one of the selected tasks has loaded its routes and accepts requests. Returns
-   * at once for a proxy that has exited, and after about three seconds for one that hangs. One
+   * immediately for a proxy that has exited, and after about three seconds for one that hangs. One
    * thread at a time may call this method.
    */
   public boolean isServing(ProxyTasks tasks, Predicate<Id> selected) throws InterruptedException {
