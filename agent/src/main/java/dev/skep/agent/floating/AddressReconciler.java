@@ -147,7 +147,10 @@ final class AddressReconciler {
     Optional<Reason> failure = apply(instances);
     for (int i = 0; i < all.size(); i++) {
       AssignedAddress assigned = all.get(i).assigned();
-      statuses.set(i, withElectionState(assigned, statuses.get(i), failure));
+      Optional<Reason> problem =
+          failure.or(
+              () -> election.error(assigned.routerId()).map(ReasonCode.ADDRESS_NETWORK_FAILED::of));
+      statuses.set(i, withElectionState(assigned, statuses.get(i), problem));
       logChange(assigned, statuses.get(i));
     }
     previous = statuses.stream().collect(Collectors.toMap(FloatingAddressStatus::id, it -> it));

@@ -6,6 +6,7 @@ import dev.skep.api.wire.agent.AssignedAddress;
 import dev.skep.net.vrrp.AddressElection;
 import dev.skep.net.vrrp.VrrpInstance;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -33,6 +34,11 @@ final class UnmanagedAddressHost implements AddressHost, AddressElection {
   @Override
   public Set<Integer> held() {
     return Set.of();
+  }
+
+  @Override
+  public Optional<String> error(int routerId) {
+    return Optional.empty();
   }
 
   @Override

@@ -17,6 +17,7 @@ import dev.skep.net.vrrp.AddressElection;
 import dev.skep.net.vrrp.VrrpInstance;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -54,6 +55,7 @@ final class FakeAddressNode implements AddressHost, AddressElection, ServingChec
   volatile boolean holding;
   volatile boolean rebooted;
   volatile boolean joined = true;
+  volatile Optional<String> error = Optional.empty();
   volatile boolean unreadable;
   volatile boolean proxyResponds = true;
   volatile Set<String> responders = Set.of();
@@ -145,6 +147,11 @@ final class FakeAddressNode implements AddressHost, AddressElection, ServingChec
   @Override
   public Set<Integer> held() {
     return holding ? Set.of(ADDRESS.routerId()) : Set.of();
+  }
+
+  @Override
+  public Optional<String> error(int routerId) {
+    return error;
   }
 
   @Override

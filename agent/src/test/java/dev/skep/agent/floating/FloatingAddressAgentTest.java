@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.api.Id;
 import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.FloatingAddressStatus.Readiness;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.net.PartialSyncException;
 import dev.skep.net.vrrp.VrrpInstance;
@@ -100,6 +101,15 @@ class FloatingAddressAgentTest {
     awaitReport(Readiness.UNABLE);
     node.joined = true;
     awaitReport(Readiness.READY);
+  }
+
+  @Test
+  void nodeThatCannotConfigureTheAddressReportsWhy() {
+    hold(networks());
+    node.error = Optional.of("IPv6 is disabled");
+    awaitReport(Readiness.UNABLE);
+    assertThat(agent.statuses().orElseThrow().getFirst().problem())
+        .isEqualTo(ReasonCode.ADDRESS_NETWORK_FAILED.of("IPv6 is disabled"));
   }
 
   @Test

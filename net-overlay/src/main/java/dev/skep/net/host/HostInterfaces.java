@@ -14,6 +14,7 @@ import dev.skep.net.netlink.Routes;
 import dev.skep.net.netlink.Routes.HostRoute;
 import java.math.BigInteger;
 import java.net.Inet4Address;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;
@@ -165,7 +166,8 @@ public final class HostInterfaces {
       if (allowed.isEmpty()) {
         return new Selection("", Problem.NO_SUCH_INTERFACE);
       }
-      if (routed || !device(allowed.getFirst()).running()) {
+      if ((routed && accepts(allowed.getFirst(), address))
+          || !device(allowed.getFirst()).running()) {
         return selection(allowed.getFirst());
       }
     }
@@ -179,6 +181,12 @@ public final class HostInterfaces {
         .filter(route -> !(isEthernetSubnet(route) && isReserved(route, address)))
         .map(route -> selection(route.link()))
         .orElse(new Selection("", Problem.NOT_ON_NETWORK));
+  }
+
+  /** A device on which IPv6 is disabled has no IPv6 network, not even a link-local one. */
+  private boolean accepts(int link, InetAddress address) {
+    return address instanceof Inet4Address
+        || networks().anyMatch(it -> it.link() == link && it.destination() instanceof Inet6Address);
   }
 
   /**

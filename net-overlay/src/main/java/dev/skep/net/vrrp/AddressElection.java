@@ -1,6 +1,7 @@
 package dev.skep.net.vrrp;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** This node's part in the elections of the holders of floating addresses. */
@@ -24,6 +25,12 @@ public interface AddressElection extends AutoCloseable {
 
   /** Returns the router IDs of the elections in which the node has begun to take part. */
   Set<Integer> joined();
+
+  /**
+   * Returns why the node has recently failed to configure an address that it had won, or empty. The
+   * node loses that election to every other candidate in the meantime.
+   */
+  Optional<String> error(int routerId);
 
   /** Stops the notifications. The node keeps its addresses and stays in the elections. */
   @Override

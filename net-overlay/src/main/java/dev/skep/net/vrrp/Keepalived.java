@@ -115,6 +115,18 @@ public final class Keepalived implements AddressElection {
   }
 
   @Override
+  public Optional<String> error(int routerId) {
+    try {
+      return RuntimeFiles.read(files.error(routerId))
+          .lines()
+          .findFirst()
+          .map(line -> line.substring(line.indexOf(' ') + 1));
+    } catch (IOException e) {
+      return Optional.of("cannot read the state of keepalived: " + e.getMessage());
+    }
+  }
+
+  @Override
   public synchronized void apply(List<VrrpInstance> instances) {
     long now = System.nanoTime();
     clock = clock.plusNanos(Math.min(now - lastCallNanos, MAX_CLOCK_STEP.toNanos()));
@@ -264,7 +276,8 @@ public final class Keepalived implements AddressElection {
     for (VrrpInstance instance : configured) {
       int id = instance.routerId();
       RuntimeFiles.writeNumber(
-          files.priority(id), KeepalivedConfig.priority(instance, held.contains(id), held));
+          files.priority(id),
+          error(id).isPresent() ? 0 : KeepalivedConfig.priority(instance, held.contains(id), held));
     }
   }
 

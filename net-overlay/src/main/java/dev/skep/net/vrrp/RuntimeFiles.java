@@ -39,6 +39,11 @@ record RuntimeFiles(Path directory) {
     return directory.resolve("priority-" + routerId);
   }
 
+  /** Exists after the script could not configure an address. It has the uptime and a message. */
+  Path error(int routerId) {
+    return directory.resolve("error-" + routerId);
+  }
+
   /**
    * A flag that disables all instances until the script clears it, so that no address stays without
    * a lifetime. keepalived itself ignores a script that it cannot start; see

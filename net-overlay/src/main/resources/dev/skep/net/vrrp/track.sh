@@ -16,6 +16,8 @@ lifetime=5
 # The seconds without a heartbeat after which skepd counts as restarting, and as failed.
 restarting=3
 failed=60
+# The seconds for which a node has the lowest priority after it could not configure an address.
+backoff=60
 max_log_bytes=262144
 
 # A file that is overwritten in place is never empty.
@@ -43,7 +45,12 @@ renew() {
     *:*) set -- nodad noprefixroute preferred_lft 0 ;;
     *) set -- scope host preferred_lft $lifetime ;;
   esac
-  ip address replace "$address" dev "$device" valid_lft $lifetime "$@"
+  if error=$(ip address replace "$address" dev "$device" valid_lft $lifetime "$@" 2>&1); then
+    [ ! -e "error-$id" ] || rm -f "error-$id"
+  else
+    echo "$now cannot configure ${address%/*} on interface $device: $error" > "error.$$"
+    mv "error.$$" "error-$id"
+  fi
   # keepalived may have released the address in the meantime. It removes the marker first.
   read_markers && ! holds && remove
 }
@@ -52,6 +59,10 @@ select_priority() {
   [ $((now - heartbeat)) -le $restarting ] || shift 2
   [ $((now - heartbeat)) -le $failed ] || shift 2
   ! holds || shift
+  if [ -e "error-$id" ] && read -r since _ < "error-$id"; then
+    set -- 0
+    [ $((now - since)) -le $backoff ] || rm -f "error-$id"
+  fi
   write_number "priority-$id" "$1"
 }
 
@@ -65,9 +76,9 @@ read -r heartbeat < heartbeat
 read_markers || exit
 while read -r id marker address device priorities; do
   if [ "$1" != release ]; then
+    ! holds || renew
     # shellcheck disable=SC2086
     select_priority $priorities
-    ! holds || renew
   elif holds; then
     remove
     ip address delete "$marker/32" dev skep-vrrp

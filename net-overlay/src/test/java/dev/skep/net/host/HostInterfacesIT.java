@@ -112,6 +112,15 @@ class HostInterfacesIT {
   }
 
   @Test
+  void routedAddressNeedsAnInterfaceOnWhichIpv6IsEnabled() throws Exception {
+    assertThat(select("fd97::1", "eth0", true)).isEqualTo(ETH0);
+
+    shell(node, "echo 1 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6");
+
+    assertThat(select("fd97::1", "eth0", true).problem()).isEqualTo(Problem.NOT_ON_NETWORK);
+  }
+
+  @Test
   void reportsALinkThatHasNoCarrierOrIsDown() throws Exception {
     for (NetworkNamespace end : List.of(gateway, node)) {
       shell(end, "ip link set eth0 down");

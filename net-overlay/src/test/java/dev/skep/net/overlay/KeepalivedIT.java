@@ -266,6 +266,27 @@ class KeepalivedIT {
   }
 
   @Test
+  void stepsDownWhileItCannotConfigureTheAddress() throws Exception {
+    Node two = startPair(IPV6);
+    two.readiness = Readiness.DEGRADED;
+
+    one.shell("echo 1 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6");
+
+    nodes.awaitHolder(IPV6, two);
+    continually(ELECTION, () -> nodes.assertHolder(IPV6, two));
+    assertThat(one.election.error(1).orElseThrow())
+        .startsWith("cannot configure fd99::100 on interface eth0: ");
+
+    Files.writeString(one.directory.resolve("error-1"), "-60 expired\n");
+    eventually(() -> assertThat(one.changes).as("wins and steps down again").hasValue(4));
+
+    one.shell("echo 0 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6");
+    two.readiness = Readiness.UNABLE;
+    nodes.awaitHolder(IPV6, one);
+    eventually(() -> assertThat(one.election.error(1)).isEmpty());
+  }
+
+  @Test
   void advertisementsOfContainersDoNotArrive(@TempDir Path directory) throws Exception {
     Node two = startPair(IPV4);
     NetworkNamespace container = two.host.startOnDefaultBridge(Ipv4.parse("172.17.0.2"));
