@@ -171,6 +171,8 @@ final class KeepalivedConfig {
    * holder, for a skepd that is running, is restarting, and has failed.
    */
   static String scriptLine(VrrpInstance instance, Set<Integer> held) {
+    // skepd relays IPv6 clients, so such an address serves nothing without it.
+    Readiness restarting = isIpv6(instance) ? Readiness.DEGRADED : instance.readiness();
     return Stream.<Object>of(
             instance.routerId(),
             marker(instance),
@@ -179,8 +181,8 @@ final class KeepalivedConfig {
                 : prefix(instance) + " " + instance.interfaceName(),
             priority(instance, false, held),
             priority(instance, true, held),
-            lowestPriority(instance.readiness(), false),
-            lowestPriority(instance.readiness(), true),
+            lowestPriority(restarting, false),
+            lowestPriority(restarting, true),
             lowestPriority(Readiness.DEGRADED, false),
             lowestPriority(Readiness.DEGRADED, true))
         .map(String::valueOf)

@@ -218,6 +218,15 @@ class KeepalivedIT {
   }
 
   @Test
+  void anIpv6AddressDoesNotWaitForItsDaemon() throws Exception {
+    Node two = startPair(IPV6);
+
+    one.stopDaemon();
+
+    eventually(() -> assertThat(two.has(IPV6) && !one.has(IPV6)).isTrue());
+  }
+
+  @Test
   void electsAHolderWithoutAnAddress() throws Exception {
     Node two = startPair("");
 
