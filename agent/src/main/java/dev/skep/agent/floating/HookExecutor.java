@@ -7,6 +7,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.util.SecretRedactor;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedHook;
 import java.net.Inet4Address;
@@ -81,7 +82,7 @@ public record HookExecutor(
     for (InetAddress address : nodeAddresses.reversed()) {
       environment.put(
           address instanceof Inet4Address ? AssignedHook.NODE_IPV4 : AssignedHook.NODE_IPV6,
-          address.getHostAddress());
+          HostIp.format(address));
     }
     return new ContainerRunner.Request(
         containerName(hook.address()),

@@ -38,6 +38,11 @@ final class HookReconciler {
   /** Registries limit the rate of pulls. */
   private static final Backoff PULL = new Backoff(Duration.ofSeconds(2), Duration.ofMinutes(2));
 
+  /** The number of failed runs after which a new holder lets another node try. */
+  private static final int MAX_FAILURES = 3;
+
+  private static final Duration MIN_YIELD_TIME = Duration.ofMinutes(1);
+
   private final Id address;
   private final HookExecutor executor;
   private final InstantSource clock;
@@ -59,6 +64,13 @@ final class HookReconciler {
 
   /** Whether any version of the hook has succeeded since this node became the holder. */
   private boolean receivesTraffic;
+
+  /**
+   * The failure because of which other nodes are preferred. It outlasts the loss of the address.
+   */
+  private @Nullable Reason repeatedFailure;
+
+  private Instant yieldsUntil = Instant.MIN;
 
   private enum Kind {
     PREPARE,
@@ -126,6 +138,7 @@ final class HookReconciler {
     }
     if (!Objects.equals(hook, next)) {
       hook = next;
+      repeatedFailure = null;
       // New logins may fix a failed pull.
       imageError = "".equals(imageError) ? "" : null;
       pullFailures = 0;
@@ -158,11 +171,21 @@ final class HookReconciler {
       }
       schedule = schedule.afterSuccess(started, clock.instant());
       failure = null;
+      repeatedFailure = null;
       receivesTraffic = true;
     } else {
       schedule = schedule.afterFailure(clock.instant());
       failure = ReasonCode.MOVE_HOOK_FAILED.of(error);
       LOG.warn("floating address {}: {}", address, failure);
+      if (schedule.failures() >= MAX_FAILURES) {
+        repeatedFailure = failure;
+        // The next holder must have time for its own attempts.
+        yieldsUntil =
+            clock
+                .instant()
+                .plus(MIN_YIELD_TIME)
+                .plus(schedule.timeout().multipliedBy(MAX_FAILURES));
+      }
       // A prune may have removed the image.
       nextCheck = Instant.MIN;
     }
@@ -204,8 +227,9 @@ final class HookReconciler {
 
   private Status status(Input input) {
     String obstacle = obstacle(input);
+    @Nullable Reason recent = clock.instant().isBefore(yieldsUntil) ? repeatedFailure : null;
     @Nullable Reason problem =
-        obstacle.isEmpty() ? null : ReasonCode.MOVE_HOOK_UNAVAILABLE.of(obstacle);
+        obstacle.isEmpty() ? recent : ReasonCode.MOVE_HOOK_UNAVAILABLE.of(obstacle);
     if (!input.holding()) {
       return new Status(HookState.NONE, null, problem);
     }
@@ -213,7 +237,7 @@ final class HookReconciler {
       // The result of one version must not be reported as that of another.
       return new Status(HookState.PENDING, null, receivesTraffic ? null : problem);
     }
-    @Nullable Reason cause = problem == null ? failure : problem;
+    @Nullable Reason cause = obstacle.isEmpty() ? failure : problem;
     HookState progress = schedule.hasSucceeded() ? HookState.SUCCEEDED : HookState.PENDING;
     return new Status(
         cause == null ? progress : HookState.FAILED, cause, receivesTraffic ? null : problem);

@@ -84,7 +84,7 @@ class MoveHookManagerTest implements MoveHookHost {
                 "SKEP_NODE_IPV4",
                 "10.0.0.1",
                 "SKEP_NODE_IPV6",
-                "fd00:0:0:0:0:0:0:1"));
+                "fd00::1"));
   }
 
   @Test
@@ -112,6 +112,34 @@ class MoveHookManagerTest implements MoveHookHost {
         .endsWith("timed out after 60 s");
     nanos.addAndGet(Duration.ofSeconds(2).toNanos());
     assertThat(finishRun(OK).state()).isEqualTo(HookState.SUCCEEDED);
+  }
+
+  @Test
+  void newHolderWhoseHookKeepsFailingYieldsForSomeTime() {
+    assign("tool:1", TOKEN, "");
+    assertThat(failRuns(2).problem()).isNull();
+    assertThat(failRuns(1).problem()).asString().contains("exit code 3");
+
+    holding = false;
+    assertThat(status().problem()).isNotNull();
+    nanos.addAndGet(Duration.ofMinutes(4).toNanos());
+    assertThat(status().problem()).isNull();
+  }
+
+  @Test
+  void holderThatReceivesTrafficDoesNotYieldForFailedRepeats() {
+    assign("tool:1", TOKEN, "");
+    finishRun(OK);
+
+    assertThat(failRuns(3).problem()).isNull();
+  }
+
+  private Status failRuns(int count) {
+    for (int i = 0; i < count; i++) {
+      nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+      finishRun(new Exit(runs.size() + 1, "", ""));
+    }
+    return status();
   }
 
   @Test
