@@ -151,6 +151,12 @@ public final class FloatingAddressHealth {
               HealthReason.WAITING_FOR_NODE,
               node + " last held the address, but is not connected",
               since));
+    } else if (exclusion(holder.node()).isPresent() && others().noneMatch(this::mayBecomeReady)) {
+      return Optional.of(
+          HealthView.degraded(
+              HealthReason.UNSCHEDULABLE,
+              node + " is excluded, but keeps the address: " + explainOthers(),
+              since));
     } else if (exclusion(holder.node()).isPresent()
         || (status.readiness() == Readiness.LEAVING && !reports.standbys().isEmpty())) {
       return Optional.of(

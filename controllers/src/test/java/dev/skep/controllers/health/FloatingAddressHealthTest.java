@@ -130,6 +130,15 @@ class FloatingAddressHealthTest {
   }
 
   @Test
+  void excludedHolderWithoutASuccessorIsNotHandingOver() {
+    cluster.put(
+        address().withSpec(address().spec().withConstraints(List.of("node.labels.x == y"))));
+    report("a", holding());
+
+    assertThat(health()).contains("Degraded Unschedulable", "no node satisfies the constraints");
+  }
+
+  @Test
   void oversizedReportIsBounded() {
     Reason large =
         new Reason(
