@@ -15,6 +15,7 @@ import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.HostIp;
@@ -48,6 +49,7 @@ final class FloatingAddressRules {
                     .formatted(desired.name()),
                 true));
       }
+      warnAboutRelease(state, tx, before, desired.spec());
       FloatingAddress after =
           before
               .withMeta(before.meta().withLabels(desired.labels()))
@@ -64,6 +66,32 @@ final class FloatingAddressRules {
             freeRouterId(state, tx));
     tx.create(created, FieldDiff.created(created));
     return created;
+  }
+
+  /**
+   * Managers cannot verify a new address or interface. A new interface requires force, because its
+   * author expects the address to keep serving.
+   */
+  private static void warnAboutRelease(
+      ClusterState state,
+      TransactionBuilder tx,
+      FloatingAddress before,
+      FloatingAddress.Spec spec) {
+    FloatingAddress.Spec old = before.spec();
+    Optional<AddressReports.Report> holder = AddressReports.of(state, before).holder();
+    if (holder.isEmpty() || old.address().isEmpty()) {
+      return;
+    }
+    String current = holder.get().status().interfaceName();
+    boolean sameAddress = old.address().equals(spec.address());
+    if (!sameAddress || !List.of("", old.interfaceName(), current).contains(spec.interfaceName())) {
+      tx.warn(
+          new AdmissionWarning(
+              ChangeRisk.ADDRESS_RELEASED,
+              "floating address %s: the change removes %s from interface %s, even if no node can use the new settings; try them with a second floating address first"
+                  .formatted(before.meta().name(), old.address(), current),
+              sameAddress));
+    }
   }
 
   private static int freeRouterId(ClusterState state, TransactionBuilder tx) {

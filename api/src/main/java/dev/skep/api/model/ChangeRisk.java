@@ -7,6 +7,7 @@ import dev.skep.api.value.Strings;
  * docs/reference/reasons.md is generated from it. A released name must not change.
  */
 public enum ChangeRisk {
+  ADDRESS_RELEASED("A floating address that serves clients is removed from its interface."),
   ADDRESS_TAKEOVER("A restored cluster may take a floating address from the original cluster."),
   BACKUP_INCOMPLETE("A backup omits data."),
   BUDGET_EXCEEDED("A disruption budget does not allow the tasks to stop."),
