@@ -19,6 +19,7 @@ import dev.skep.api.wire.rest.NodeSuspensionsView;
 import dev.skep.api.wire.rest.SuspensionView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RouteHealth;
+import dev.skep.controllers.placement.AddressHandover;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
@@ -110,7 +111,7 @@ public final class RouteOperations {
             .toList();
     Map<Id, CompletableFuture<Boolean>> confirmed = new HashMap<>();
     nodes.stream()
-        .filter(node -> !node.isDown())
+        .filter(node -> mustConfirm(state, node))
         .forEach(node ->
             confirmed.put(
                 node.id(),
@@ -128,7 +129,13 @@ public final class RouteOperations {
                     confirmed.entrySet().stream()
                         .filter(it -> !it.getValue().join())
                         .flatMap(it -> state.node(it.getKey()).stream())),
-                names(nodes.stream().filter(Node::isDown))));
+                names(nodes.stream().filter(node -> !mustConfirm(state, node)))));
+  }
+
+  /** A node that is down can still serve a floating address, until another node has taken it. */
+  private static boolean mustConfirm(ClusterState state, Node node) {
+    return !node.isDown()
+        || state.floatingAddresses().anyMatch(it -> AddressHandover.isLastHolder(it, node));
   }
 
   private static List<String> names(Stream<Node> nodes) {

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class CliFloatingAddressTest {
   private static final String SECRET =
       "{apiVersion: skep.dev/v1, kind: Secret, metadata: {name: key}, spec: {content: one}}\n";
+  private static final String SITE =
+      "{name: shop, services: {web: {image: 'web:1', x-skep: {routes: [{host: shop.test, tls: none}]}}}}";
   private static final String ADDRESS =
       """
       ---
@@ -153,6 +155,37 @@ class CliFloatingAddressTest {
   }
 
   @Test
+  void changeThatReleasesAHeldAddressIsAnnounced() throws IOException {
+    apply(SECRET + ADDRESS);
+    hold(HookState.SUCCEEDED);
+
+    CliResult moved = apply(ADDRESS + "  interface: eth9\n");
+    assertThat(moved.code()).isOne();
+    assertThat(moved.err()).contains("from interface eth0", "--force");
+    assertThat(apply(ADDRESS + "  interface: eth0\n").code()).isZero();
+    assertThat(apply(ADDRESS.replace(".50", ".51")).err())
+        .contains("warning", "removes 192.168.77.50");
+  }
+
+  @Test
+  void suspensionWaitsForAHolderThatIsDownUntilTheAddressHasMoved() throws IOException {
+    apply(SITE, "--wait");
+    apply(SECRET + ADDRESS);
+    cli.manager()
+        .reportAddresses(
+            OTHER, it -> it.withHeldSince(Instant.EPOCH).withHook(HookState.SUCCEEDED));
+    cli.manager().failNodeUntilDown(OTHER);
+    String[] suspend = {"route", "suspend", "shop.test", "--timeout=0s"};
+    assertThat(cli.skep(suspend).err()).contains("node-2 has not confirmed");
+
+    cli.manager()
+        .reportAddresses(SELF, it -> it.withHeldSince(Instant.EPOCH).withHook(HookState.SUCCEEDED));
+
+    // The nodes of this cluster have no real proxy.
+    assertThat(cli.skep(suspend).err()).contains("on node-1 has not confirmed");
+  }
+
+  @Test
   void pruningAHeldAddressRequiresForce() throws IOException {
     apply(SECRET + ADDRESS);
     hold(HookState.SUCCEEDED);
@@ -167,8 +200,7 @@ class CliFloatingAddressTest {
   @Test
   void statusSuggestsAnAddressForRoutesWithoutALoadBalancer() throws IOException {
     assertThat(cli.skep("status").out()).doesNotContain("NoFloatingAddress");
-    apply(
-        "{name: shop, services: {web: {image: 'web:1', x-skep: {routes: [{host: shop.test, tls: none}]}}}}");
+    apply(SITE);
 
     for (String solution :
         List.of(

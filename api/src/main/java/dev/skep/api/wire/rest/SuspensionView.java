@@ -8,7 +8,8 @@ import java.util.List;
  *
  * @param allow the clients that still reach the tasks of a suspended host
  * @param pendingNodes the names of the nodes whose proxy has not confirmed this state
- * @param downNodes the names of the nodes that had a proxy when they went down
+ * @param downNodes the names of the nodes that had a proxy when they went down, unless they may
+ *     still serve a floating address
  */
 public record SuspensionView(
     boolean suspended, List<String> allow, List<String> pendingNodes, List<String> downNodes) {
