@@ -1,5 +1,6 @@
 package dev.skep.admission.node;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.BudgetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
@@ -11,6 +12,7 @@ import dev.skep.admission.service.PlacementAdmission;
 import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.api.Id;
 import dev.skep.api.model.BudgetOverride;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
@@ -353,6 +355,15 @@ public final class NodeAdmission {
         .sorted()
         .forEach(task -> tx.mutate(new Mutation.Delete(Kind.TASK, task)));
     DataLossWarnings.ofNodeRemoval(state, node).forEach(tx::warn);
+    if (node.status().state() != Node.State.READY
+        && state.floatingAddresses().anyMatch(it -> node.floatingAddress(it.id()).isPresent())) {
+      tx.warn(
+          new AdmissionWarning(
+              ChangeRisk.ADDRESS_TAKEOVER,
+              "node %s is not connected, and can take floating addresses if its host still runs; power it off, or stop skepd and run 'skepd --cleanup' there"
+                  .formatted(node.meta().name()),
+              false));
+    }
     tx.delete(node);
     return tx.event(node, EventReason.NODE_REMOVED, "removed" + (force ? " with --force" : ""))
         .build();

@@ -8,7 +8,8 @@ import dev.skep.api.value.Strings;
  */
 public enum ChangeRisk {
   ADDRESS_RELEASED("A floating address that serves clients is removed from its interface."),
-  ADDRESS_TAKEOVER("A restored cluster may take a floating address from the original cluster."),
+  ADDRESS_TAKEOVER(
+      "A restored cluster or a removed node may take a floating address from the original cluster."),
   BACKUP_INCOMPLETE("A backup omits data."),
   BUDGET_EXCEEDED("A disruption budget does not allow the tasks to stop."),
   DATA_LOSS("The change can lose writes, a volume, or the access to snapshots."),

@@ -28,6 +28,9 @@ final class KeepalivedConfig {
    */
   private static final Ipv4 NO_PEER = Ipv4.parse("240.255.255.255");
 
+  /** The value of a track file that takes an instance out of the election. */
+  private static final int FAULT = -254;
+
   private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F:.]+");
   private static final Pattern INTERFACE = Pattern.compile("\\w[\\w.+@-]*");
 
@@ -183,8 +186,9 @@ final class KeepalivedConfig {
             priority(instance, true, held),
             lowestPriority(restarting, false),
             lowestPriority(restarting, true),
-            lowestPriority(Readiness.DEGRADED, false),
-            lowestPriority(Readiness.DEGRADED, true))
+            // The node may have been removed, which looks like the failure of all other holders.
+            instance.peers().isEmpty() ? lowestPriority(Readiness.DEGRADED, false) : FAULT,
+            held.contains(instance.routerId()) ? lowestPriority(Readiness.DEGRADED, true) : FAULT)
         .map(String::valueOf)
         .collect(Collectors.joining(" ", "", "\n"));
   }

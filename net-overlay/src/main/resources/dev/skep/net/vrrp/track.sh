@@ -60,7 +60,7 @@ select_priority() {
   [ $((now - heartbeat)) -le $failed ] || shift 2
   ! holds || shift
   if [ -e "error-$id" ] && read -r since _ < "error-$id"; then
-    set -- 0
+    [ "$1" -lt 0 ] || set -- 0
     [ $((now - since)) -le $backoff ] || rm -f "error-$id"
   fi
   write_number "priority-$id" "$1"

@@ -227,6 +227,26 @@ class KeepalivedIT {
   }
 
   @Test
+  void aNodeWithAFailedDaemonKeepsOnlyTheAddressesThatItHad() throws Exception {
+    Node two = startPair(IPV4);
+    one.stopDaemon();
+    two.stopDaemon();
+    // A removed node also receives no advertisements.
+    two.setPort("nomaster");
+    eventually(() -> assertThat(two.has(IPV4)).isTrue());
+
+    for (Node node : List.of(one, two)) {
+      Files.writeString(node.directory.resolve("heartbeat"), "-60\n");
+    }
+
+    nodes.awaitHolder(IPV4, one);
+    continually(ELECTION.multipliedBy(2), () -> nodes.assertHolder(IPV4, one));
+    two.setPort("master br0");
+    two.startDaemon();
+    eventually(() -> assertThat(two.has(IPV4) && !one.has(IPV4)).isTrue());
+  }
+
+  @Test
   void electsAHolderWithoutAnAddress() throws Exception {
     Node two = startPair("");
 

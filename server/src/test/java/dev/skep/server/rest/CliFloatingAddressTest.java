@@ -186,6 +186,15 @@ class CliFloatingAddressTest {
   }
 
   @Test
+  void removalOfADisconnectedCandidateWarnsAboutItsHost() throws IOException {
+    apply(SECRET + ADDRESS);
+    hold(HookState.SUCCEEDED);
+    cli.manager().failNodeUntilDown(OTHER);
+
+    assertThat(cli.skep("node", "rm", "node-2").err()).contains("warning", "skepd --cleanup");
+  }
+
+  @Test
   void pruningAHeldAddressRequiresForce() throws IOException {
     apply(SECRET + ADDRESS);
     hold(HookState.SUCCEEDED);
