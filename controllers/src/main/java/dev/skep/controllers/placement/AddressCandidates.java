@@ -149,7 +149,8 @@ public final class AddressCandidates {
   public static boolean isAffectedBy(Change change) {
     return switch (change) {
       case Change.Updated(Node before, Node after) ->
-          NodeEligibility.isAffectedBy(withoutVolumes(before), withoutVolumes(after));
+          NodeEligibility.isAffectedBy(withoutVolumes(before), withoutVolumes(after))
+              || (claimsAny(after) && before.status().state() != after.status().state());
       default ->
           switch (change.resource()) {
             case Node _, FloatingAddress _ -> true;
@@ -157,6 +158,13 @@ public final class AddressCandidates {
             case null, default -> false;
           };
     };
+  }
+
+  /** The connection of such a node decides whether it counts as the holder. */
+  private static boolean claimsAny(Node node) {
+    return Stream.ofNullable(node.description().network())
+        .flatMap(it -> it.floatingAddresses().stream())
+        .anyMatch(FloatingAddressStatus::holding);
   }
 
   private static Node withoutVolumes(Node node) {
