@@ -360,7 +360,7 @@ public final class NodeAdmission {
       tx.warn(
           new AdmissionWarning(
               ChangeRisk.ADDRESS_TAKEOVER,
-              "node %s is not connected, and can take floating addresses if its host still runs; power it off, or stop skepd and run 'skepd --cleanup' there"
+              "node %s is not connected, and can keep floating addresses if its host still runs; power it off, or stop skepd and run 'skepd --cleanup' there"
                   .formatted(node.meta().name()),
               false));
     }

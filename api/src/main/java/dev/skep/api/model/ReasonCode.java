@@ -949,7 +949,7 @@ public enum ReasonCode {
   ADDRESS_IN_USE(
       "A machine that is not a candidate answers for a floating address. skep never takes it from that machine.",
       "address, hardwareAddress",
-      "another machine[ ({hardwareAddress})] uses {address}; remove it there, or choose another address"),
+      "another machine[ ({hardwareAddress})] uses {address}; remove it there, or choose another address. If it is a removed node, run 'skepd --cleanup' there"),
   ADDRESS_PROBING(
       "The node has not finished checking that a floating address is unused.",
       "",

@@ -184,13 +184,23 @@ final class KeepalivedConfig {
                 : prefix(instance) + " " + instance.interfaceName(),
             priority(instance, false, held),
             priority(instance, true, held),
-            lowestPriority(restarting, false),
-            lowestPriority(restarting, true),
-            // The node may have been removed, which looks like the failure of all other holders.
-            instance.peers().isEmpty() ? lowestPriority(Readiness.DEGRADED, false) : FAULT,
-            held.contains(instance.routerId()) ? lowestPriority(Readiness.DEGRADED, true) : FAULT)
+            prioritiesWithoutDaemon(instance, restarting, held),
+            prioritiesWithoutDaemon(instance, Readiness.DEGRADED, held))
         .map(String::valueOf)
         .collect(Collectors.joining(" ", "", "\n"));
+  }
+
+  /**
+   * Without skepd, a node keeps its addresses but takes none from a peer. It cannot probe for
+   * foreign machines, and its own removal from the cluster would look like the failure of all
+   * holders.
+   */
+  private static String prioritiesWithoutDaemon(
+      VrrpInstance instance, Readiness readiness, Set<Integer> held) {
+    boolean keeps = held.contains(instance.routerId());
+    return (keeps && instance.peers().isEmpty() ? lowestPriority(readiness, false) : FAULT)
+        + " "
+        + (keeps ? lowestPriority(readiness, true) : FAULT);
   }
 
   private static int lowestPriority(Readiness readiness, boolean holding) {

@@ -5,7 +5,7 @@
  * <p>Invariants:
  *
  * <ul>
- *   <li>A failover needs no manager, and works while skepd restarts.
+ *   <li>A failover needs no manager, and a holder keeps its address while skepd restarts.
  *   <li>Only keepalived's script renews an address, so the address expires without keepalived.
  *   <li>keepalived's configuration contains only addresses that this node may hold.
  * </ul>

@@ -69,11 +69,10 @@ class KeepalivedIT {
 
   @ParameterizedTest
   @ValueSource(strings = {IPV4, IPV6})
-  void failsOverAfterAPowerLossWithoutAnyDaemon(String address) throws Exception {
+  void failsOverAfterAPowerLoss(String address) throws Exception {
     Node two = startPair(address);
     assertThat(nodes.responds(address)).isTrue();
     one.stopDaemon();
-    two.stopDaemon();
 
     one.setPort("nomaster");
     one.shell("kill -KILL " + one.pids());
@@ -227,19 +226,19 @@ class KeepalivedIT {
   }
 
   @Test
-  void aNodeWithAFailedDaemonKeepsOnlyTheAddressesThatItHad() throws Exception {
+  void aNodeWithoutItsDaemonKeepsOnlyTheAddressesThatItHad() throws Exception {
     Node two = startPair(IPV4);
     one.stopDaemon();
     two.stopDaemon();
+    continually(Duration.ofSeconds(6), () -> nodes.assertHolder(IPV4, one));
     // A removed node also receives no advertisements.
     two.setPort("nomaster");
-    eventually(() -> assertThat(two.has(IPV4)).isTrue());
+    continually(ELECTION.multipliedBy(2), () -> nodes.assertHolder(IPV4, one));
 
     for (Node node : List.of(one, two)) {
       Files.writeString(node.directory.resolve("heartbeat"), "-60\n");
     }
 
-    nodes.awaitHolder(IPV4, one);
     continually(ELECTION.multipliedBy(2), () -> nodes.assertHolder(IPV4, one));
     two.setPort("master br0");
     two.startDaemon();
