@@ -38,6 +38,10 @@ public final class Specimens {
     if (kind == Cidr.class) {
       return Cidr.parse("10." + number + ".0.0/16");
     }
+    if (kind == Reason.class) { // The only record that contains itself.
+      Reason cause = new Reason("Code" + number, Map.of("name", "text " + number), List.of());
+      return cause.causedBy(cause);
+    }
     RecordComponent[] components = kind.getRecordComponents();
     Object[] values = new Object[components.length];
     Class<?>[] types = new Class<?>[components.length];
