@@ -33,7 +33,7 @@ public record AddressHandover(AddressReports reports, AddressCandidates candidat
         .floatingAddresses()
         .filter(address -> receivesClients(address, node))
         .map(address -> of(state, address))
-        .anyMatch(it -> it.candidates.isLeaving(node) && it.successorOf(node).isPresent());
+        .anyMatch(it -> it.candidates.isLeaving(node) && it.successor().isPresent());
   }
 
   /** Returns whether a task is the running proxy of a node that must keep serving. */
@@ -71,21 +71,16 @@ public record AddressHandover(AddressReports reports, AddressCandidates candidat
   }
 
   /**
-   * Returns the node for which a leaving node waits. A node that still serves also waits for one
-   * that is not ready yet, such as the node that was drained before it.
+   * Returns the node for which a leaving node waits. That can be one that is not ready yet, such as
+   * the node that was drained before it. The leaving node's own readiness is irrelevant, because it
+   * still serves clients after its hook has failed or while its daemon restarts.
    */
-  public Optional<Report> successorOf(Node node) {
-    boolean serves =
-        reports
-            .from(node.id())
-            .filter(it -> it.status().readiness().compareTo(Readiness.LEAVING) >= 0)
-            .isPresent();
+  public Optional<Report> successor() {
     return successors()
         .max(Comparator.comparing(it -> it.status().holding()))
         .or(() ->
             reports.reports().stream()
-                .filter(
-                    it -> serves && !candidates.isLeaving(it.node()) && isRecovering(it.status()))
+                .filter(it -> !candidates.isLeaving(it.node()) && isRecovering(it.status()))
                 .findFirst());
   }
 

@@ -160,6 +160,23 @@ class FloatingAddressControllerTest {
   }
 
   @Test
+  void oldProxyRunsWhileTheHookFailsOnEveryNode() {
+    startProxy();
+    cluster
+        .reportAddress("b", "x", it -> it.withReadiness(Readiness.DEGRADED))
+        .reportAddress(
+            "a",
+            "x",
+            it ->
+                it.withHeldSince(Instant.EPOCH)
+                    .withHook(HookState.FAILED)
+                    .withReadiness(Readiness.DEGRADED))
+        .node("a", Node.Availability.DRAIN);
+
+    assertThat(keepsProxy("a")).isTrue();
+  }
+
+  @Test
   void shutdownOfAllNodesDoesNotWait() {
     startProxy();
     cluster.node("a", Node.Departure.Kind.SHUTDOWN).node("b", Node.Departure.Kind.SHUTDOWN);

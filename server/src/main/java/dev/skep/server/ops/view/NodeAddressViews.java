@@ -34,7 +34,7 @@ final class NodeAddressViews {
     Optional<FloatingAddressStatus> status = reports.from(node.id()).map(Report::status);
     if (candidates.isLeaving(node)) {
       if (serving) {
-        return describeMove(name, handover.successorOf(node));
+        return describeMove(name, handover.successor());
       }
     } else if (node.availability() == Node.Availability.ACTIVE
         && status.filter(it -> it.readiness() == Readiness.READY).isEmpty()
