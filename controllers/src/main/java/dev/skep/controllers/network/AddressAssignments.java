@@ -2,7 +2,9 @@ package dev.skep.controllers.network;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.AssignedAddress;
@@ -51,6 +53,7 @@ final class AddressAssignments {
     List<String> hardwareAddresses =
         participants.stream()
             .flatMap(node -> node.floatingAddress(address.id()).stream())
+            .filter(status -> mayRespond(status, reports.version()))
             .flatMap(status -> status.hardwareAddresses().stream())
             .distinct()
             .sorted()
@@ -80,6 +83,16 @@ final class AddressAssignments {
                     hardwareAddresses));
       }
     }
+  }
+
+  /**
+   * Returns whether a candidate responds for the address only as its holder. One that has the
+   * address in its host's configuration, or has not ruled that out, counts as a foreign machine.
+   */
+  private static boolean mayRespond(FloatingAddressStatus status, long version) {
+    return (status.holding() || status.version() == version)
+        && (status.problem() == null
+            || !status.problem().is(ReasonCode.ADDRESS_CONFIGURED_ON_HOST));
   }
 
   /**

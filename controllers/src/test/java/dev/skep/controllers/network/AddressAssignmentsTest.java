@@ -10,6 +10,7 @@ import dev.skep.api.model.FloatingAddressStatus.Readiness;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -132,6 +133,23 @@ class AddressAssignmentsTest {
   private void reportHolder(String node, HookState hook) {
     cluster.reportAddress(node, "x", it -> HOLDING.apply(it).withHook(hook));
     cluster.reconcile(new FloatingAddressController(), Samples.id("x"));
+  }
+
+  @Test
+  void candidateThatMayHaveTheAddressAsItsOwnIsAForeignMachine() {
+    UnaryOperator<FloatingAddressStatus> withMac =
+        it -> it.withHardwareAddresses(List.of("02:00:00:00:00:01"));
+    Reason own = ReasonCode.ADDRESS_CONFIGURED_ON_HOST.of("fd00::1", "eth0");
+    cluster.floatingAddress("x", it -> it);
+
+    cluster.reportAddress("a", "x", it -> withMac.apply(it).withProblem(own));
+    assertThat(assigned("b").getFirst().hardwareAddresses()).isEmpty();
+
+    cluster.reportAddress("a", "x", it -> withMac.apply(it).withVersion(-1));
+    assertThat(assigned("b").getFirst().hardwareAddresses()).isEmpty();
+
+    cluster.reportAddress("a", "x", it -> HOLDING.apply(withMac.apply(it)).withVersion(-1));
+    assertThat(assigned("b").getFirst().hardwareAddresses()).hasSize(1);
   }
 
   @Test

@@ -20,7 +20,8 @@ import java.util.List;
  * @param rank the preference among equally ready nodes that do not hold the address; 0 is first
  * @param candidates the nodes in the election, including those that are down, sorted by ID. A node
  *     that is not listed only reports whether its host is suitable.
- * @param hardwareAddresses the MAC addresses that the candidates have reported, sorted
+ * @param hardwareAddresses the sorted MAC addresses of the candidates. Any other machine that
+ *     responds for the address is a foreign one.
  */
 @Withers
 public record AssignedAddress(

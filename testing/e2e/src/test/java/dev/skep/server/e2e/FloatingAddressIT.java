@@ -175,25 +175,30 @@ class FloatingAddressIT {
 
   @Test
   @Order(3)
-  void addressOfAnotherMachineIsReportedAndTakenOnlyOnceItIsFree() throws IOException {
-    AddressFixture used = new AddressFixture(cluster, "used", bed.spareAddress(3));
-    outside.exec("ip", "address", "add", used.ip() + "/32", "dev", "eth0").orThrow();
+  void addressOfAnotherMachineOrNodeIsReportedAndTakenOnlyOnceItIsFree() throws IOException {
+    checkConflict(outside, 3);
+    checkConflict(bed.host(2), 2);
+  }
+
+  private static void checkConflict(Host owner, int otherNodes) throws IOException {
+    AddressFixture used = new AddressFixture(cluster, "used", bed.spareAddress(otherNodes + 1));
+    owner.exec("ip", "address", "add", used.ip() + "/32", "dev", "eth0").orThrow();
     try (AddressMonitor monitor = new AddressMonitor(bed, used.ip())) {
       used.apply().orThrow();
 
       cluster.await(
-          "every node to report the conflict",
+          "every other node to report the conflict",
           () ->
               used.view()
                       .findPath("nodes")
                       .valueStream()
                       .filter(node -> node.toString().contains("another machine"))
                       .count()
-                  == 3);
-      assertThat(routes.skep("status").stdout()).contains("another machine");
+                  == otherNodes);
+      assertThat(routes.skep("status").stdout()).contains("AddressConflict");
       assertThat(monitor.changes()).isEmpty();
 
-      outside.exec("ip", "address", "del", used.ip() + "/32", "dev", "eth0").orThrow();
+      owner.exec("ip", "address", "del", used.ip() + "/32", "dev", "eth0").orThrow();
       used.awaitStandbys(2);
       assertThat(monitor.changes()).isNotEmpty();
     } finally {
