@@ -121,6 +121,9 @@ final class SimAddressElection {
   }
 
   private int priority(Instance instance) {
+    if (!instance.holds() && !instance.host.isAgentResponsive()) {
+      return 0;
+    }
     int others = (int) on(instance.host).filter(it -> it != instance && it.holds()).count();
     return AddressPriority.of(
         instance.readiness,
