@@ -224,7 +224,7 @@ public final class Agent implements AutoCloseable {
             networks,
             volumes,
             proxy,
-            name -> images.ifPresent(collector -> collector.pulled(name)),
+            this::onImagePulled,
             this::hasUpdateImage,
             fetcher,
             disks.flatMap(DiskComponents::downloader),
@@ -588,6 +588,11 @@ public final class Agent implements AutoCloseable {
   /** Sets the listener for each kill for lack of memory in a task. It must return quickly. */
   public void setOomListener(Consumer<AssignedTask> listener) {
     oomListener = listener;
+  }
+
+  /** Records an image that skep has pulled, so that it can be removed when nothing needs it. */
+  public void onImagePulled(String image) {
+    images.ifPresent(collector -> collector.pulled(image));
   }
 
   /** Requests a pushed image that no task uses, and blocks until the engine has it. */

@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,12 +25,14 @@ import org.slf4j.LoggerFactory;
  * Pulls and runs hooks. Calls block, and an interrupt cancels them. Errors contain no secrets,
  * because they are logged and every role can read them.
  *
+ * @param onPulled receives each image from a registry, so that it is removed when it is unused
  * @param diskFull returns whether the disk is too full for a pull
  * @param proxyVariables the variables for the node's HTTP proxy
  */
 public record HookExecutor(
     MoveHookHost host,
     PushedImages pushedImages,
+    Consumer<String> onPulled,
     BooleanSupplier diskFull,
     ContainerRunner.NodeEnvironmentSource proxyVariables) {
   private static final Logger LOG = LoggerFactory.getLogger(HookExecutor.class);
@@ -37,6 +41,9 @@ public record HookExecutor(
 
   /** Number of characters at the end of a hook's output that its error quotes. */
   private static final int EXCERPT_LENGTH = 400;
+
+  /** Hiding shorter values, such as a port or a TTL, would make the output unreadable. */
+  private static final int MIN_PASSWORD_LENGTH = 8;
 
   /** The source of the images that are not in a registry. */
   @FunctionalInterface
@@ -72,6 +79,7 @@ public record HookExecutor(
               .map(login -> new RegistryCredentials(login.header(), login.description()))
               .toList();
       host.pull(hook.image(), logins, diskFull);
+      onPulled.accept(hook.image());
     }
   }
 
@@ -105,12 +113,23 @@ public record HookExecutor(
       return "";
     }
     String output = tail(exit.stdout() + "\n" + exit.stderr(), SecretRedactor.MAX_LENGTH);
-    String excerpt = tail(SecretRedactor.redact(output, hook.secrets().values()), EXCERPT_LENGTH);
+    String excerpt = tail(SecretRedactor.redact(output, confidential(hook)), EXCERPT_LENGTH);
     String outcome =
         exit.code() == ContainerRunner.Exit.TIMED_OUT
             ? "timed out after %d s".formatted(hook.timeout().toSeconds())
             : "exit code " + exit.code();
     return excerpt.isEmpty() ? outcome : outcome + ": " + excerpt;
+  }
+
+  /** Returns the secrets, and the values of the manifest that are long enough to be passwords. */
+  private static List<String> confidential(AssignedHook hook) {
+    return Stream.concat(
+            hook.secrets().values().stream(),
+            hook.environment().entrySet().stream()
+                .filter(it -> !it.getKey().startsWith("SKEP_"))
+                .map(Map.Entry::getValue)
+                .filter(value -> value.length() >= MIN_PASSWORD_LENGTH))
+        .toList();
   }
 
   private static String tail(String text, int length) {
@@ -121,11 +140,11 @@ public record HookExecutor(
     try {
       return step.run();
     } catch (RuntimeFailure e) {
-      return SecretRedactor.redact(e.message(), hook.secrets().values());
+      return SecretRedactor.redact(e.message(), confidential(hook));
     } catch (InterruptedException _) {
       return "canceled";
     } catch (RuntimeException e) {
-      return "internal error: " + SecretRedactor.redact(e.toString(), hook.secrets().values());
+      return "internal error: " + SecretRedactor.redact(e.toString(), confidential(hook));
     }
   }
 

@@ -41,7 +41,8 @@ final class HookReconciler {
   /** The number of failed runs after which a new holder lets another node try. */
   private static final int MAX_FAILURES = 3;
 
-  private static final Duration MIN_YIELD_TIME = Duration.ofMinutes(1);
+  /** A hook that fails on every node must not keep moving the address at a high rate. */
+  private static final Backoff YIELD = new Backoff(Duration.ofMinutes(1), Duration.ofMinutes(30));
 
   private final Id address;
   private final HookExecutor executor;
@@ -62,8 +63,11 @@ final class HookReconciler {
   private HookSchedule schedule = HookSchedule.start(Duration.ZERO, Instant.EPOCH);
   private @Nullable Reason failure;
 
-  /** Whether any version of the hook has succeeded since this node became the holder. */
-  private boolean receivesTraffic;
+  /**
+   * Whether any version of the hook has succeeded since this node became the holder. A node that
+   * held the address before the daemon started, or before the hook was added, counts as successful.
+   */
+  private boolean receivesTraffic = true;
 
   /**
    * The failure because of which other nodes are preferred. It outlasts the loss of the address.
@@ -71,6 +75,11 @@ final class HookReconciler {
   private @Nullable Reason repeatedFailure;
 
   private Instant yieldsUntil = Instant.MIN;
+
+  /** How often this node has yielded since the hook last succeeded or changed. */
+  private int yields;
+
+  private boolean hadLeader;
 
   private enum Kind {
     PREPARE,
@@ -102,6 +111,11 @@ final class HookReconciler {
             : null,
         now);
     receivesTraffic &= input.holding();
+    if (input.hasLeader() && !hadLeader) {
+      // The partition that has just ended may have caused the failures.
+      repeatedFailure = null;
+    }
+    hadLeader = input.hasLeader();
     schedule = schedule.withUnreachable(input.unreachableCandidates(), now);
     if (job == null && assigned != null) {
       @Nullable Request due = schedule.isDue(input.hasLeader(), now) ? request : null;
@@ -139,17 +153,25 @@ final class HookReconciler {
     if (!Objects.equals(hook, next)) {
       hook = next;
       repeatedFailure = null;
+      yields = 0;
       // New logins may fix a failed pull.
       imageError = "".equals(imageError) ? "" : null;
-      pullFailures = 0;
-      nextCheck = Instant.MIN;
+      checkImageNow();
     }
+  }
+
+  private void checkImageNow() {
+    pullFailures = 0;
+    nextCheck = Instant.MIN;
   }
 
   private void setRequest(@Nullable Request next, Instant now) {
     if (!Objects.equals(request, next)) {
       if (job != null && job.kind() == Kind.RUN) {
         cancel();
+      }
+      if (next != null && pullFailures > 0) {
+        checkImageNow();
       }
       request = next;
       failure = null;
@@ -172,18 +194,22 @@ final class HookReconciler {
       schedule = schedule.afterSuccess(started, clock.instant());
       failure = null;
       repeatedFailure = null;
+      yields = 0;
       receivesTraffic = true;
     } else {
       schedule = schedule.afterFailure(clock.instant());
       failure = ReasonCode.MOVE_HOOK_FAILED.of(error);
       LOG.warn("floating address {}: {}", address, failure);
+      if (schedule.failures() == MAX_FAILURES) {
+        yields++;
+      }
       if (schedule.failures() >= MAX_FAILURES) {
         repeatedFailure = failure;
         // The next holder must have time for its own attempts.
         yieldsUntil =
             clock
                 .instant()
-                .plus(MIN_YIELD_TIME)
+                .plus(YIELD.delayAfter(yields))
                 .plus(schedule.timeout().multipliedBy(MAX_FAILURES));
       }
       // A prune may have removed the image.

@@ -45,6 +45,7 @@ class MoveHookManagerTest implements MoveHookHost {
   private final Path directory;
   private final AtomicLong nanos = new AtomicLong();
   private final Set<String> images = ConcurrentHashMap.newKeySet();
+  private final Set<String> collectable = ConcurrentHashMap.newKeySet();
   private final List<Request> runs = new CopyOnWriteArrayList<>();
   private volatile CompletableFuture<Exit> container = CompletableFuture.completedFuture(OK);
   private volatile boolean registryUp = true;
@@ -52,6 +53,7 @@ class MoveHookManagerTest implements MoveHookHost {
   private boolean holding = true;
   private boolean hasLeader = true;
   private long version = 1;
+  private Map<String, String> environment = Map.of("SKEP_ADDRESS", "");
 
   MoveHookManagerTest(@TempDir Path directory) {
     this.directory = directory;
@@ -70,6 +72,7 @@ class MoveHookManagerTest implements MoveHookHost {
     assertThat(status().problem()).asString().contains("waiting for its image");
     awaitStatus(it -> it.problem() == null);
     assertThat(runs).isEmpty();
+    assertThat(collectable).containsExactly("tool:1");
 
     registryUp = false;
     holding = true;
@@ -115,20 +118,77 @@ class MoveHookManagerTest implements MoveHookHost {
   }
 
   @Test
-  void newHolderWhoseHookKeepsFailingYieldsForSomeTime() {
+  void failureHidesTheValuesOfTheManifestAndEscapedSecrets() {
+    environment = Map.of("PASSWORD", "swordfish", "TTL", "30", "SKEP_NODE_NAME", "worker-one");
+    assign("tool:1", "/a/b/c/d", "");
+
+    assertThat(
+            finishRun(new Exit(1, "worker-one 30 swordfish", "%2fa%2fb%2fc%2fd \\/a\\/b\\/c\\/d"))
+                .failure())
+        .asString()
+        .containsPattern("worker-one 30 \\(hidden\\)\\s\\(hidden\\) \\(hidden\\)$");
+  }
+
+  @Test
+  void newHolderWhoseHookKeepsFailingYieldsForLongerEachTime() {
+    holding = false;
     assign("tool:1", TOKEN, "");
-    assertThat(failRuns(2).problem()).isNull();
-    assertThat(failRuns(1).problem()).asString().contains("exit code 3");
+    status();
+    for (int minutes : List.of(4, 5, 7)) {
+      holding = true;
+      assertThat(failRuns(2).problem()).isNull();
+      assertThat(failRuns(1).problem()).asString().contains("exit code " + runs.size());
+
+      holding = false;
+      nanos.addAndGet(Duration.ofMinutes(minutes).toNanos() - 1);
+      assertThat(status().problem()).isNotNull();
+      nanos.incrementAndGet();
+      assertThat(status().problem()).isNull();
+    }
+  }
+
+  @Test
+  void nodeWhoseHookFailedDuringAPartitionIsSuitableAfterIt() {
+    holding = false;
+    hasLeader = false;
+    assign("tool:1", TOKEN, "");
+    status();
+    holding = true;
+    assertThat(failRuns(3).problem()).isNotNull();
 
     holding = false;
-    assertThat(status().problem()).isNotNull();
-    nanos.addAndGet(Duration.ofMinutes(4).toNanos());
+    hasLeader = true;
     assertThat(status().problem()).isNull();
   }
 
   @Test
-  void holderThatReceivesTrafficDoesNotYieldForFailedRepeats() {
+  void restartedHolderDoesNotYieldWhileTheApiIsDown() {
     assign("tool:1", TOKEN, "");
+    finishRun(OK);
+    hooks.close();
+    hooks = start();
+
+    assertThat(failRuns(3).problem()).isNull();
+  }
+
+  @Test
+  void newHolderRepeatsAFailedPullImmediately() {
+    holding = false;
+    registryUp = false;
+    assign("tool:1", TOKEN, "");
+    awaitStatus(it -> String.valueOf(it.problem()).contains("pull failed"));
+
+    registryUp = true;
+    holding = true;
+    assertThat(finishRun(OK).state()).isEqualTo(HookState.SUCCEEDED);
+  }
+
+  @Test
+  void holderThatReceivesTrafficDoesNotYieldForFailedRepeats() {
+    holding = false;
+    assign("tool:1", TOKEN, "");
+    status();
+    holding = true;
     finishRun(OK);
 
     assertThat(failRuns(3).problem()).isNull();
@@ -198,6 +258,9 @@ class MoveHookManagerTest implements MoveHookHost {
   void nodeWithoutAReadableHookOrAManagerIsUnsuitable() throws IOException {
     Files.writeString(file(), "corrupt");
     hooks = start();
+    holding = false;
+    status();
+    holding = true;
     assertThat(status().problem()).isNull();
     hasLeader = false;
     assertThat(status().problem()).asString().contains("waiting for a manager");
@@ -230,7 +293,7 @@ class MoveHookManagerTest implements MoveHookHost {
 
   private MoveHookManager start() {
     return new MoveHookManager(
-        new HookExecutor(this, images::add, () -> false, Map::of), nanos::get);
+        new HookExecutor(this, images::add, collectable::add, () -> false, Map::of), nanos::get);
   }
 
   private void assign(String image, String token, String error) {
@@ -241,7 +304,7 @@ class MoveHookManagerTest implements MoveHookHost {
                 version,
                 image,
                 List.of("move"),
-                Map.of("SKEP_ADDRESS", ""),
+                environment,
                 Map.of("TOKEN", token),
                 List.of(new AssignedHook.Login(Bytes.utf8("login"), "the login")),
                 Duration.ofMinutes(1),

@@ -8,6 +8,7 @@ import java.util.Base64;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Hides credentials in the output of a program, whose errors can quote its requests. */
@@ -25,6 +26,8 @@ public final class SecretRedactor {
   private static final Pattern OPAQUE =
       Pattern.compile(
           "(?<=\\?)[^\\s\"]+|(?<=://)[^\\s/]+(?=@)|(?![A-Z0-9]+_[A-Z0-9_]+\\b)(?<![\\w+=-])[\\w+=-]{24,}");
+
+  private static final Pattern PERCENT_ESCAPE = Pattern.compile("%..");
 
   private SecretRedactor() {}
 
@@ -54,8 +57,12 @@ public final class SecretRedactor {
 
   /** In basic authentication, the Base64 form of a password depends on its offset modulo 3. */
   private static List<String> encodings(String secret) {
+    String encoded = URLEncoder.encode(secret, StandardCharsets.UTF_8);
+    String lowercase =
+        PERCENT_ESCAPE.matcher(encoded).replaceAll(it -> it.group().toLowerCase(Locale.ROOT));
+    // Some JSON encoders escape slashes.
     List<String> forms =
-        new ArrayList<>(List.of(secret, URLEncoder.encode(secret, StandardCharsets.UTF_8)));
+        new ArrayList<>(List.of(secret, encoded, lowercase, secret.replace("/", "\\/")));
     byte[] bytes = secret.getBytes(StandardCharsets.UTF_8);
     for (int offset = 0; offset < 3 && offset < bytes.length; offset++) {
       forms.add(

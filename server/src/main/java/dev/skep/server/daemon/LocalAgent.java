@@ -163,8 +163,9 @@ final class LocalAgent implements NodeAgent {
     this.hooks =
         runtime
             .moveHookHost()
-            .map(
-                host -> new HookExecutor(host, this::fetchImage, this::isDiskFull, () -> httpProxy))
+            .map(host ->
+                new HookExecutor(
+                    host, this::fetchImage, this::onImagePulled, this::isDiskFull, () -> httpProxy))
             .map(hookExecutor -> new MoveHookManager(hookExecutor, System::nanoTime));
     InstantSource clock = InstantSource.system();
     Agent.ExecutionContext context =
@@ -323,6 +324,10 @@ final class LocalAgent implements NodeAgent {
 
   private void fetchImage(String image) throws RuntimeFailure, InterruptedException {
     agent.fetchImage(image);
+  }
+
+  private void onImagePulled(String image) {
+    agent.onImagePulled(image);
   }
 
   private boolean isDiskFull() {
