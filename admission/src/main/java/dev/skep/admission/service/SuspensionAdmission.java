@@ -51,7 +51,8 @@ public final class SuspensionAdmission {
     Metadata meta =
         existing
             .map(RouteSuspension::meta)
-            .orElseGet(() -> tx.newMetadata(Kind.ROUTE_SUSPENSION, host, labels(state, host)));
+            .orElseGet(
+                () -> tx.newMetadata(Kind.ROUTE_SUSPENSION, host, labels(state, access, host)));
     tx.mutate(new Mutation.Put(new RouteSuspension(meta, allow)));
     String message =
         "suspended host "
@@ -126,10 +127,14 @@ public final class SuspensionAdmission {
     }
   }
 
-  private static Map<String, String> labels(ClusterState state, String host) {
+  /**
+   * Returns the labels that name the owner after the routes are gone. A deployer manages all stacks
+   * of the host, so any of them can own its suspension.
+   */
+  private static Map<String, String> labels(ClusterState state, Access access, String host) {
     List<String> stacks =
         subjects(state, host).map(it -> Stack.nameIn(it.meta().labels())).distinct().toList();
-    return stacks.size() == 1 && !stacks.getFirst().isEmpty()
+    return (stacks.size() == 1 || !access.isAdmin()) && !stacks.getFirst().isEmpty()
         ? Map.of(Stack.NAMESPACE_LABEL, stacks.getFirst())
         : Map.of();
   }

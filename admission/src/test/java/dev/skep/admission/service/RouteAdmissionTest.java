@@ -262,6 +262,21 @@ class RouteAdmissionTest {
     assertThat(fixture.rejection(resume).message()).contains("stack other");
   }
 
+  @Test
+  void deployerOwnsItsSuspensionOfAHostWithRoutesInTwoStacks() {
+    fixture.and(List.of(new Mutation.RaiseFeatureLevel(2)));
+    fixture.apply(services(routed("shop_web", SHOP)));
+    fixture.request(createInOtherStack(routed("other_web", SHOP.withPath("/api"))));
+    Access both = Access.deployer(List.of("shop", "other"));
+
+    fixture.request((state, request) ->
+        SuspensionAdmission.suspend(state, request, both, SHOP.host(), List.of()));
+
+    assertThat(fixture.state().suspensions())
+        .singleElement()
+        .matches(it -> both.manages(Stack.nameIn(it.meta().labels())));
+  }
+
   private static Operation suspend(List<String> allow) {
     return (state, request) ->
         AccessReview.of(
