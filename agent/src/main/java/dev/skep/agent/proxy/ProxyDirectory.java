@@ -29,7 +29,7 @@ final class ProxyDirectory {
   static final String CANDIDATE_FILE = "candidate.cfg";
 
   private static final Pattern REFERENCE =
-      Pattern.compile("/([0-9a-f]{64}\\.(?:map|list|pem|http|hosts))");
+      Pattern.compile("/([0-9a-f]{64}\\.(?:map|list|pem|http))");
 
   private final ProxyHost host;
   private final Path root;

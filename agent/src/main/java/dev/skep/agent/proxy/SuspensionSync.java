@@ -26,8 +26,11 @@ import java.util.stream.Collectors;
  * @param hosts the host of each suspended route, by {@link BackendName#routeKey}
  */
 record SuspensionSync(SortedMap<String, Long> versions, Map<String, String> hosts) {
-  /** The extension of the map from suspended host to version. */
-  static final String EXTENSION = ".hosts";
+  /**
+   * The extension of the map from suspended host to version. No other map has it, and an agent of
+   * skep 0.1 keeps such a file after a downgrade.
+   */
+  static final String EXTENSION = ".list";
 
   /** How long the requests from before a suspension can continue. */
   static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
