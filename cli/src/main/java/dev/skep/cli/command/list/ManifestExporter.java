@@ -4,7 +4,9 @@ import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.StackView;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.manifests.kinds.DocumentWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,9 +106,7 @@ public record ManifestExporter(Function<String, Tree> fetch) {
   private Stream<String> documents(ManifestKind kind, ExportScope scope) {
     Listing<?> listing = Listing.of(kind);
     List<Tree> objects =
-        kind.isSingleton()
-            ? List.of(fetch.apply(listing.path("")))
-            : fetch.apply(listing.path()).items();
+        kind.isSingleton() ? List.of(fetch.apply(listing.path(""))) : list(listing);
     Map<String, Long> occurrences =
         objects.stream().collect(Collectors.groupingBy(listing::nameOf, Collectors.counting()));
     return objects.stream()
@@ -129,6 +129,20 @@ public record ManifestExporter(Function<String, Tree> fetch) {
               select(object.at("labels"), key -> scope.includes(kind, name, "labels." + key)),
               select(spec, key -> scope.includes(kind, name, key)));
         });
+  }
+
+  /**
+   * A manager of an earlier version lacks the endpoints of newer kinds, and has no such objects.
+   */
+  private List<Tree> list(Listing<?> listing) {
+    try {
+      return fetch.apply(listing.path()).items();
+    } catch (DaemonException e) {
+      if (e.hasCode(ErrorResponse.NOT_FOUND)) {
+        return List.of();
+      }
+      throw e;
+    }
   }
 
   private static Tree select(Tree mapping, Predicate<String> keys) {
