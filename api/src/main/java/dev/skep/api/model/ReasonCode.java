@@ -933,7 +933,7 @@ public enum ReasonCode {
   ADDRESS_INTERFACE_MISSING(
       "The node does not have the interface that a floating address names.",
       "interface",
-      "interface {interface} does not exist"),
+      "interface {interface} does not exist, or does not lead to other machines"),
   ADDRESS_NOT_ON_NETWORK(
       "A floating address is in no subnet of the node, so its neighbors would not send to it.",
       "address",
