@@ -129,7 +129,7 @@ public final class RouteOperations {
                     confirmed.entrySet().stream()
                         .filter(it -> !it.getValue().join())
                         .flatMap(it -> state.node(it.getKey()).stream())),
-                names(nodes.stream().filter(node -> !mustConfirm(state, node)))));
+                names(nodes.stream().filter(Node::isDown))));
   }
 
   /** A node that is down can still serve a floating address, until another node has taken it. */

@@ -176,7 +176,8 @@ class CliFloatingAddressTest {
             OTHER, it -> it.withHeldSince(Instant.EPOCH).withHook(HookState.SUCCEEDED));
     cli.manager().failNodeUntilDown(OTHER);
     String[] suspend = {"route", "suspend", "shop.test", "--timeout=0s"};
-    assertThat(cli.skep(suspend).err()).contains("node-2 has not confirmed");
+    assertThat(cli.skep(suspend).err())
+        .contains("node node-2 is down, and no other node has taken");
 
     cli.manager()
         .reportAddresses(SELF, it -> it.withHeldSince(Instant.EPOCH).withHook(HookState.SUCCEEDED));

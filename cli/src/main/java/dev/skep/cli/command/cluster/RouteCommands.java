@@ -93,18 +93,28 @@ public final class RouteCommands extends CommandGroup {
                     }
                     return view.pendingNodes().isEmpty()
                         ? WaitStatus.done(view)
-                        : WaitStatus.pending(
-                            "the proxy on %s has not confirmed the change"
-                                .formatted(String.join(", ", view.pendingNodes())));
+                        : WaitStatus.pending(describeWait(view));
                   });
       for (String node : result.downNodes()) {
         invocation()
             .printNotice(
-                "warning: node %s is down; if clients can still reach it, its proxy ignores this change until the node reconnects"
+                "warning: node %s is down; if clients can still reach it or its floating addresses, its proxy ignores this change until the node reconnects"
                     .formatted(node));
       }
       println(host);
       return 0;
+    }
+
+    private static String describeWait(SuspensionView view) {
+      return view.pendingNodes().stream()
+          .filter(view.downNodes()::contains)
+          .findFirst()
+          .map(
+              "node %s is down, and no other node has taken its floating address; run 'skep status' for the cause"
+                  ::formatted)
+          .orElse(
+              "the proxy on %s has not confirmed the change"
+                  .formatted(String.join(", ", view.pendingNodes())));
     }
   }
 

@@ -131,6 +131,15 @@ class RoutesIT {
   @Test
   @Order(4)
   void everyNodeFollowsASuspensionWhenTheCommandReturns() {
+    try {
+      checkSuspensions();
+    } finally {
+      // A suspension would keep the proxy running for the other classes on this cluster.
+      routes.skep("route", "resume", "wiki.internal");
+    }
+  }
+
+  private static void checkSuspensions() {
     String url = "https://wiki.internal";
     String stack =
         """
