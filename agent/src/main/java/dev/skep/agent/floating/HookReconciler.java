@@ -79,7 +79,7 @@ final class HookReconciler {
   /** How often this node has yielded since the hook last succeeded or changed. */
   private int yields;
 
-  private boolean hadLeader;
+  private Input previous = UNASSIGNED;
 
   private enum Kind {
     PREPARE,
@@ -111,11 +111,11 @@ final class HookReconciler {
             : null,
         now);
     receivesTraffic &= input.holding();
-    if (input.hasLeader() && !hadLeader) {
-      // The partition that has just ended may have caused the failures.
+    if (endsPartition(previous, input)) {
+      // The partition may have caused the failures.
       repeatedFailure = null;
     }
-    hadLeader = input.hasLeader();
+    previous = input;
     schedule = schedule.withUnreachable(input.unreachableCandidates(), now);
     if (job == null && assigned != null) {
       @Nullable Request due = schedule.isDue(input.hasLeader(), now) ? request : null;
@@ -126,6 +126,11 @@ final class HookReconciler {
       }
     }
     return status(input);
+  }
+
+  private static boolean endsPartition(Input before, Input after) {
+    return (after.hasLeader() && !before.hasLeader())
+        || !after.unreachableCandidates().containsAll(before.unreachableCandidates());
   }
 
   void metOtherHolder() {

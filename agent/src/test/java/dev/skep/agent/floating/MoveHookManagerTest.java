@@ -36,6 +36,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MoveHookManagerTest implements MoveHookHost {
   private static final Id ID = new Id(1, 1);
@@ -52,6 +54,7 @@ class MoveHookManagerTest implements MoveHookHost {
   private MoveHookManager hooks;
   private boolean holding = true;
   private boolean hasLeader = true;
+  private Set<Id> unreachable = Set.of();
   private long version = 1;
   private Map<String, String> environment = Map.of("SKEP_ADDRESS", "");
 
@@ -147,10 +150,12 @@ class MoveHookManagerTest implements MoveHookHost {
     }
   }
 
-  @Test
-  void nodeWhoseHookFailedDuringAPartitionIsSuitableAfterIt() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nodeWhoseHookFailedDuringAPartitionIsSuitableAfterIt(boolean majority) {
     holding = false;
-    hasLeader = false;
+    hasLeader = majority;
+    unreachable = majority ? Set.of(new Id(2, 2)) : Set.of();
     assign("tool:1", TOKEN, "");
     status();
     holding = true;
@@ -158,6 +163,7 @@ class MoveHookManagerTest implements MoveHookHost {
 
     holding = false;
     hasLeader = true;
+    unreachable = Set.of();
     assertThat(status().problem()).isNull();
   }
 
@@ -314,7 +320,7 @@ class MoveHookManagerTest implements MoveHookHost {
   private Status status() {
     List<InetAddress> own =
         Stream.of("10.0.0.1", "10.0.0.2", "fd00::1").map(InetAddress::ofLiteral).toList();
-    Input input = new Input(version, holding, hasLeader, Set.of(), own);
+    Input input = new Input(version, holding, hasLeader, unreachable, own);
     return Objects.requireNonNull(hooks.apply(Map.of(ID, input)).get(ID));
   }
 
