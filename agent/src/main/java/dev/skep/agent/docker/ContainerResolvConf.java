@@ -19,8 +19,14 @@ import java.util.stream.Stream;
 
 /**
  * Generates a custom {@code /etc/resolv.conf} (see resolv.conf(5)) for a container, which is
- * mounted like a config. It is needed when the task sets the {@code ndots} option, because the
- * engine's resolver then stops forwarding single-label names, such as service names.
+ * mounted like a config. It is needed when the engine's resolver would not forward service names to
+ * the node's DNS server:
+ *
+ * <ul>
+ *   <li>If the task sets the {@code ndots} option, it forwards no single-label names.
+ *   <li>If the task has only internal networks, some versions forward nothing. These include Debian
+ *       12's since its fix for CVE-2024-29018.
+ * </ul>
  */
 final class ContainerResolvConf {
   private static final String PATH = "/etc/resolv.conf";
@@ -31,10 +37,13 @@ final class ContainerResolvConf {
   /**
    * Returns whether the container needs this file instead of the one that the engine generates. A
    * file that the service mounts there takes precedence.
+   *
+   * @param isolated whether the engine's resolver may forward no query of this container
    */
-  static boolean isNeeded(ContainerSpec container, Endpoints endpoints) {
+  static boolean isNeeded(ContainerSpec container, Endpoints endpoints, boolean isolated) {
     return !endpoints.isEmpty()
-        && container.dns().options().stream().anyMatch(option -> option.startsWith("ndots"))
+        && (isolated
+            || container.dns().options().stream().anyMatch(option -> option.startsWith("ndots")))
         && container.mounts().stream().noneMatch(mount -> mount.target().equals(PATH))
         && Stream.concat(container.configs().stream(), container.secrets().stream())
             .noneMatch(file -> file.target().equals(PATH));
@@ -98,10 +107,9 @@ final class ContainerResolvConf {
     if (!search.isEmpty()) {
       content.append("search ").append(String.join(" ", search)).append('\n');
     }
-    return content
-        .append("options ")
-        .append(String.join(" ", dns.options()))
-        .append('\n')
-        .toString();
+    if (!dns.options().isEmpty()) {
+      content.append("options ").append(String.join(" ", dns.options())).append('\n');
+    }
+    return content.toString();
   }
 }

@@ -505,7 +505,8 @@ public final class DockerRuntime implements ContainerRuntime {
       AssignedTask task, Map<String, Bytes> payloads, Endpoints endpoints) throws RuntimeFailure {
     ContainerSpec.Dns dns = task.spec().container().dns();
     IdMapping ids = engineSettings().idsOf(task);
-    return ContainerResolvConf.isNeeded(task.spec().container(), endpoints)
+    boolean isolated = endpoints.areAllInternal() && !EngineInfo.forwardsInternalQueries(version());
+    return ContainerResolvConf.isNeeded(task.spec().container(), endpoints, isolated)
         ? files.write(
             ContainerResolvConf.addTo(task),
             host(),

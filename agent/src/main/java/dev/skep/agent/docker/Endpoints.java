@@ -83,6 +83,11 @@ record Endpoints(List<Endpoint> all, boolean bridge) {
     return all.isEmpty();
   }
 
+  /** Returns whether the container has cluster networks, and only internal ones. */
+  boolean areAllInternal() {
+    return !isEmpty() && !bridge && defaultGateway().isEmpty();
+  }
+
   /**
    * Returns the engine's name for the first network, which is used as the container's network mode.
    */

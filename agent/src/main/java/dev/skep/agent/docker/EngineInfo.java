@@ -25,6 +25,9 @@ final class EngineInfo {
   /** The first API minor version that accepts multiple networks in a container create request. */
   private static final int MULTIPLE_NETWORKS_MINOR = 44;
 
+  /** The minor API version of Docker Engine 28, whose forwarding on internal networks is tested. */
+  private static final int INTERNAL_QUERIES_MINOR = 48;
+
   /** The first API minor version that accepts per-interface sysctls as endpoint options. */
   private static final int INTERFACE_SYSCTLS_MINOR = 46;
 
@@ -73,6 +76,14 @@ final class EngineInfo {
   /** Returns whether the engine can create a container with more than one network attached. */
   static boolean supportsMultipleNetworks(Version version) {
     return isAtLeast(MULTIPLE_NETWORKS_MINOR, version);
+  }
+
+  /**
+   * Returns whether the engine's resolver is known to forward the queries of a container that has
+   * only internal networks. For older engines, that depends on the distribution's patches.
+   */
+  static boolean forwardsInternalQueries(Version version) {
+    return isAtLeast(INTERNAL_QUERIES_MINOR, version);
   }
 
   /** Returns whether the engine accepts per-interface sysctls as endpoint options. */

@@ -42,6 +42,7 @@ class EndpointsTest {
   void containerHasSingleDefaultGateway(String networks, String gatewayNetwork, String nameserver) {
     Endpoints endpoints = endpointsFor(networks);
 
+    assertThat(endpoints.areAllInternal()).isEqualTo(gatewayNetwork.isEmpty());
     String first =
         EngineJson.written(endpoints.config(endpoints.all().size())).fields().entrySet().stream()
             .filter(entry -> entry.getValue().at("GwPriority").number() == 1)

@@ -137,6 +137,10 @@ class ContainersIT {
 
   @Test
   void internalNetworkResolvesOnlyItsOwnNames() {
+    // Such a task queries its gateway directly, because some engines forward nothing for it.
+    host.docker("exec", ON_VAULT, "sh", "-c", "echo nameserver 10.78.0.1 >/etc/resolv.conf")
+        .orThrow();
+
     assertThat(lookUp(ON_VAULT, "keys")).contains("10.78.0.10");
     assertThat(lookUp(ON_VAULT, "example.com")).doesNotContain("192.0.2.1");
   }
