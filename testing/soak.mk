@@ -42,7 +42,7 @@ soak-mutations: mutations
 soak-fuzz: fuzz
 
 soak-share-%: require-root ### Run one share of the integration tests, as in soak-share-7
-	@$(call tests,rotation) --share=$* --core=false
+	@$(call tests,rotation) --share=$* --core=false -Dskep.route.changes=200
 
 soak-core: e2e
 

@@ -38,6 +38,9 @@ class RouteScenariosIT {
   /** For the tests that wait until a node is down. It outlasts the timeouts for a hung proxy. */
   private static final int MISSED_HEARTBEATS = 15;
 
+  /** Each change takes seconds on a busy machine, so only {@code make soak} runs 200. */
+  private static final int ROUTE_CHANGES = Integer.getInteger("skep.route.changes", 30);
+
   /** The route of a global service. */
   private static final String EDGE = "https://edge.internal";
 
@@ -96,9 +99,9 @@ class RouteScenariosIT {
   @Order(2)
   void manyRouteChangesLoseNoRequest() {
     try (RouteLoad load = new RouteLoad(routes, SHOP, CHAT)) {
-      routes.changeRoutes(200);
+      routes.changeRoutes(ROUTE_CHANGES);
 
-      load.assertNoFailures("200 route changes");
+      load.assertNoFailures(ROUTE_CHANGES + " route changes");
     }
   }
 
