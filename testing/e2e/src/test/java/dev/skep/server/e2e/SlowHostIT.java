@@ -72,15 +72,17 @@ class SlowHostIT {
           "the singleton",
           STEP_TIMEOUT,
           () -> {
-            assertReadyWithAtMostOneWatchdog(cluster);
-            return taskStates(manager).stream().anyMatch(state -> state.startsWith("Running"));
+            // The first task's setup can delay heartbeats, but the node must not be marked as down.
+            assertStatusAndAtMostOneWatchdog(cluster, "Ready", "Disconnected");
+            return taskStates(manager).stream().anyMatch(state -> state.startsWith("Running"))
+                && countNodes(manager, "Ready") == 2;
           });
       long end = System.nanoTime() + OBSERVATION.toNanos();
       Awaitility.await()
           .pollInterval(Duration.ofSeconds(1))
           .atMost(OBSERVATION.plus(STEP_TIMEOUT))
           .until(() -> {
-            assertReadyWithAtMostOneWatchdog(cluster);
+            assertStatusAndAtMostOneWatchdog(cluster, "Ready");
             return System.nanoTime() - end >= 0;
           });
 
@@ -101,11 +103,13 @@ class SlowHostIT {
         .toList();
   }
 
-  private static void assertReadyWithAtMostOneWatchdog(RealCluster cluster) {
+  private static void assertStatusAndAtMostOneWatchdog(RealCluster cluster, String... allowed) {
     Host slow = cluster.host(2);
-    assertThat(skep(cluster.host(1), "node", "ls", "--format", "{{.Status}}").orThrow().stdout())
-        .as(() -> cluster.daemon(slow).logTail(100))
-        .isEqualToIgnoringWhitespace("Ready Ready");
+    assertThat(
+            skep(cluster.host(1), "node", "ls", "--format", "{{.Status}}").orThrow().text().lines())
+        .as(() -> skep(cluster.host(1), "events").stdout() + cluster.daemon(slow).logTail(100))
+        .hasSize(2)
+        .isSubsetOf(allowed);
     assertThat(slow.runningProcesses()).filteredOn(SlowHostIT::isWatchdog).hasSizeLessThan(2);
   }
 
