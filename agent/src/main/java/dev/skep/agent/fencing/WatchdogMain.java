@@ -44,8 +44,11 @@ public final class WatchdogMain {
 
   private static final long SLOW_POLL_INTERVAL_MILLIS = 1_000;
 
-  /** Idle timeout after which the watchdog exits if there are no leases. */
-  private static final long IDLE_TIMEOUT_MILLIS = 30_000;
+  /**
+   * Idle timeout after which the watchdog exits if there are no leases. A slow host can need a
+   * minute between starting the watchdog and adding the first container's lease.
+   */
+  private static final long IDLE_TIMEOUT_MILLIS = 120_000;
 
   private final BootClock clock;
   private final LeaseFile file;

@@ -123,6 +123,8 @@ class WatchdogMainTest {
     writeLeases(BOOT);
     assertThat(watchdog.check()).as("another lease may be added soon").isTrue();
     now += 60_000;
+    assertThat(watchdog.check()).as("a slow host is still creating the container").isTrue();
+    now += 120_000;
     assertThat(watchdog.check()).isFalse();
   }
 
