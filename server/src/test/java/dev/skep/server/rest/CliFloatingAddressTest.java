@@ -175,7 +175,10 @@ class CliFloatingAddressTest {
         .reportAddresses(
             OTHER, it -> it.withHeldSince(Instant.EPOCH).withHook(HookState.SUCCEEDED));
     cli.manager().failNodeUntilDown(OTHER);
-    String[] suspend = {"route", "suspend", "shop.test", "--timeout=0s"};
+    CliResult unforced = cli.skep("route", "suspend", "shop.test");
+    assertThat(unforced.code()).isNotZero();
+    assertThat(unforced.err()).contains("node node-2 is down and can still serve it", "--force");
+    String[] suspend = {"route", "suspend", "shop.test", "--force", "--timeout=0s"};
     assertThat(cli.skep(suspend).err())
         .contains("node node-2 is down, and no other node has taken");
 

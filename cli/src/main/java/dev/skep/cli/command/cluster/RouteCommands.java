@@ -76,7 +76,7 @@ public final class RouteCommands extends CommandGroup {
       return Listing.ROUTES.path(host) + "/" + action;
     }
 
-    int awaitProxies(boolean suspended, List<String> allow) {
+    int awaitProxies(boolean suspended, List<String> allow, boolean ignoresDownNodes) {
       SuspensionView result =
           timeout
               .waiter(invocation())
@@ -90,6 +90,11 @@ public final class RouteCommands extends CommandGroup {
                           "another request has changed the suspension of %s; run 'skep route ls'"
                               .formatted(host),
                           false);
+                    }
+                    if (!ignoresDownNodes && !view.downNodes().isEmpty()) {
+                      return WaitStatus.failed(
+                          "%s is suspended, but node %s is down and can still serve it to the clients that reach it; if none can, repeat the command with --force"
+                              .formatted(host, view.downNodes().getFirst()));
                     }
                     return view.pendingNodes().isEmpty()
                         ? WaitStatus.done(view)
@@ -128,10 +133,13 @@ public final class RouteCommands extends CommandGroup {
         description = "Address or range of clients that still reach the service (repeatable)")
     private List<String> allow = new ArrayList<>();
 
+    @Option(names = "--force", description = "Succeed even if a node with a proxy is down")
+    private boolean force;
+
     @Override
     public Integer call() {
       daemon().post(path("suspend"), new SuspendRouteRequest(allow));
-      return awaitProxies(true, allow);
+      return awaitProxies(true, allow, force);
     }
   }
 
@@ -140,7 +148,7 @@ public final class RouteCommands extends CommandGroup {
     @Override
     public Integer call() {
       daemon().post(path("resume"));
-      return awaitProxies(false, List.of());
+      return awaitProxies(false, List.of(), true);
     }
   }
 }
