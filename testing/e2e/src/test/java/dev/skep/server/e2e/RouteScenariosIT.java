@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class RouteScenariosIT {
-  private static final Duration CERTIFICATE_LIFETIME = Duration.ofSeconds(150);
+  /** A renewal has a third of this time, which allows for the retry of a failed validation. */
+  private static final Duration CERTIFICATE_LIFETIME = Duration.ofSeconds(240);
 
   /** For the tests that wait until a node is down. It outlasts the timeouts for a hung proxy. */
   private static final int MISSED_HEARTBEATS = 15;
@@ -75,19 +76,25 @@ class RouteScenariosIT {
     long validations = acme.validations();
     try (RouteLoad load = new RouteLoad(routes, SHOP, CHAT)) {
       acme.blockValidation();
-      cluster.await("the renewal", CERTIFICATE_LIFETIME, () -> acme.validations() > validations);
-      cluster.daemon(leader).kill();
-      acme.unblockValidation();
+      try {
+        cluster.await("the renewal", CERTIFICATE_LIFETIME, () -> acme.validations() > validations);
+      } finally {
+        cluster.daemon(leader).kill();
+        acme.unblockValidation();
+      }
 
       Host survivor = cluster.otherThan(leader);
-      cluster.await(
-          "the new certificate",
-          () ->
-              routes
-                  .tryGet(survivor, SHOP)
-                  .filter(reply -> !reply.certificate().getSerialNumber().equals(serial))
-                  .isPresent());
-      cluster.startDaemon(leader);
+      try {
+        cluster.await(
+            "the new certificate",
+            () ->
+                routes
+                    .tryGet(survivor, SHOP)
+                    .filter(reply -> !reply.certificate().getSerialNumber().equals(serial))
+                    .isPresent());
+      } finally {
+        cluster.startDaemon(leader);
+      }
       routes.awaitRenewal(serial);
 
       assertThat(acme.orders()).isEqualTo(2);
@@ -252,6 +259,8 @@ class RouteScenariosIT {
   }
 
   private static void awaitHealthy() {
-    cluster.await("the cluster to be healthy", () -> routes.skep("status").succeeded());
+    if (!Wait.until(RealCluster.TIMEOUT, () -> routes.skep("status").succeeded())) {
+      throw new AssertionError("the cluster is not healthy:\n" + routes.skep("status").stdout());
+    }
   }
 }
