@@ -86,7 +86,12 @@ public final class SkepdCommand {
       if (!Wait.until(STARTUP_TIMEOUT, () -> skep.run("info").succeeded() || !daemon.isAlive())) {
         throw new AssertionError("skepd did not become ready: " + Files.readString(log.toPath()));
       }
-      skep.run("swarm", "init", "--advertise-addr", "127.0.0.1").orThrow();
+      // The recording JVM is slow, so the first election can time out on a busy machine.
+      Wait.until(
+          STARTUP_TIMEOUT,
+          () ->
+              skep.run("swarm", "init", "--advertise-addr", "127.0.0.1").succeeded()
+                  || skep.run("node", "ls").succeeded());
       skep.run("service", "create", "--name", "web", "--replicas", "2", "web:1").orThrow();
       skep.run("service", "ps", "web").orThrow();
       skep.run("node", "ls").orThrow();
