@@ -221,6 +221,10 @@ public final class RealCluster implements AutoCloseable {
   }
 
   static void launchDaemon(Host host, String... flags) {
+    launchDaemon(host, List.of(), flags);
+  }
+
+  static void launchDaemon(Host host, List<String> jvmOptions, String... flags) {
     List<String> command = new ArrayList<>(SkepdCommand.commandLine());
     command.addAll(
         List.of(
@@ -237,7 +241,9 @@ public final class RealCluster implements AutoCloseable {
       command.addAll(List.of("--disk-limit", "0"));
     }
     command.addAll(List.of(flags));
-    host.start(ProcessSpec.of("skepd", command));
+    ProcessSpec spec = ProcessSpec.of("skepd", command);
+    host.start(
+        jvmOptions.isEmpty() ? spec : spec.env("JDK_JAVA_OPTIONS", String.join(" ", jvmOptions)));
   }
 
   private void awaitDaemon(Host host) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.agent.fencing.WatchdogMain;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +50,7 @@ class SlowHostIT {
       cluster.startDaemon(manager);
       skep(manager, "swarm", "init").orThrow();
       slow.limitCpu(CORES);
-      RealCluster.launchDaemon(slow);
+      RealCluster.launchDaemon(slow, heapOptions());
       cluster.await("the slow daemon", STEP_TIMEOUT, () -> RealCluster.isResponding(slow));
       String instructions = skep(manager, "swarm", "join-token", "worker").orThrow().stdout();
       RealCluster.join(
@@ -72,17 +74,15 @@ class SlowHostIT {
           "the singleton",
           STEP_TIMEOUT,
           () -> {
-            // The first task's setup can delay heartbeats, but the node must not be marked as down.
-            assertStatusAndAtMostOneWatchdog(cluster, "Ready", "Disconnected");
-            return taskStates(manager).stream().anyMatch(state -> state.startsWith("Running"))
-                && countNodes(manager, "Ready") == 2;
+            assertReadyWithAtMostOneWatchdog(cluster);
+            return taskStates(manager).stream().anyMatch(state -> state.startsWith("Running"));
           });
       long end = System.nanoTime() + OBSERVATION.toNanos();
       Awaitility.await()
           .pollInterval(Duration.ofSeconds(1))
           .atMost(OBSERVATION.plus(STEP_TIMEOUT))
           .until(() -> {
-            assertStatusAndAtMostOneWatchdog(cluster, "Ready");
+            assertReadyWithAtMostOneWatchdog(cluster);
             return System.nanoTime() - end >= 0;
           });
 
@@ -95,6 +95,19 @@ class SlowHostIT {
     }
   }
 
+  /**
+   * Returns the heap settings of the distribution, and logs the pauses. With the JVM's larger
+   * default heap, one young collection on this host takes almost as long as three heartbeats.
+   */
+  private static List<String> heapOptions() throws IOException {
+    return Stream.concat(
+            Files.readAllLines(Repository.resolve("packaging", "lib", "skepd.options")).stream()
+                .filter(line ->
+                    line.matches("-XX:(InitialHeapSize|M..HeapFreeRatio|MetaspaceSize)=.*")),
+            Stream.of("-Xlog:gc"))
+        .toList();
+  }
+
   private static List<String> taskStates(Host manager) {
     return skep(manager, "service", "ps", "app_db", "--format", "{{.CurrentState}}")
         .orThrow()
@@ -103,13 +116,11 @@ class SlowHostIT {
         .toList();
   }
 
-  private static void assertStatusAndAtMostOneWatchdog(RealCluster cluster, String... allowed) {
+  private static void assertReadyWithAtMostOneWatchdog(RealCluster cluster) {
     Host slow = cluster.host(2);
-    assertThat(
-            skep(cluster.host(1), "node", "ls", "--format", "{{.Status}}").orThrow().text().lines())
-        .as(() -> skep(cluster.host(1), "events").stdout() + cluster.daemon(slow).logTail(100))
-        .hasSize(2)
-        .isSubsetOf(allowed);
+    assertThat(skep(cluster.host(1), "node", "ls", "--format", "{{.Status}}").orThrow().stdout())
+        .as(() -> cluster.daemon(slow).logTail(100))
+        .isEqualToIgnoringWhitespace("Ready Ready");
     assertThat(slow.runningProcesses()).filteredOn(SlowHostIT::isWatchdog).hasSizeLessThan(2);
   }
 
