@@ -546,6 +546,7 @@ paths:
         volumes that remain as `kept`.
       parameters:
         - $ref: "#/components/parameters/StackName"
+        - $ref: "#/components/parameters/Force"
         - name: purge
           in: query
           description: Keep no copy of the stack, or delete the copy of a stack that was removed earlier.
@@ -883,6 +884,40 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/update-image:
+    post:
+      tags: [services]
+      operationId: updateServiceImage
+      summary: Update a service to the current digest of its image tag
+      description: >-
+        The services of its stack that share the tag change with it. The settings of `x-skep.image_update` do not apply.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/IgnoreBudget"
+      responses:
+        "200":
+          description: The update was committed, or the services already have the image.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /outdated-images:
+    get:
+      tags: [services]
+      operationId: listOutdatedImages
+      summary: List the services whose image tag has moved
+      description: Queries the registries, which takes at most 20 seconds. A result can be 5 seconds old.
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The outdated services, and those whose tag could not be checked.
+          content:
+            application/json:
+              schema:
+                type: array
+                items: { $ref: "#/components/schemas/OutdatedImageView" }
         default: { $ref: "#/components/responses/Error" }
   /tasks:
     get:
@@ -5521,7 +5556,7 @@ components:
     ServiceViewDetail:
       description: A service together with its spec.
       type: object
-      required: [service, swarm, addresses, routes]
+      required: [service, swarm, addresses, routes, stackDependencies]
       properties:
         service:
           $ref: "#/components/schemas/ServiceView"
@@ -5545,6 +5580,13 @@ components:
         budget:
           $ref: "#/components/schemas/ServiceViewBudget"
           description: The service's disruption budget. Omitted if it has none.
+        imageUpdates:
+          type: string
+          description: Describes how the service follows its image tag. Omitted if it does not.
+        stackDependencies:
+          type: array
+          items: { type: string }
+          description: The items of its stack's `x-skep.depends_on`.
     ServiceViewBudget:
       description: The state of a disruption budget.
       type: object
@@ -6344,6 +6386,35 @@ components:
           items:
             type: string
           description: Messages for the user, for example that only one node has the image.
+    OutdatedImageView:
+      description: A service whose image tag has moved, or could not be checked.
+      type: object
+      required: [service, stack, tag, current, latest, follows, status, command]
+      properties:
+        service:
+          type: string
+          description: The service's name.
+        stack:
+          type: string
+          description: The service's stack, or empty.
+        tag:
+          type: string
+          description: The image reference without a digest.
+        current:
+          type: string
+          description: The digest that the service has, or empty if it has none.
+        latest:
+          type: string
+          description: The digest of the tag, or empty if the check has failed.
+        follows:
+          type: string
+          description: "`update` or `notify` if the service follows its tag, otherwise empty."
+        status:
+          type: string
+          description: Why a service that follows its tag has not taken the digest, or why the check failed.
+        command:
+          type: string
+          description: The command that takes the digest, or empty if the check has failed.
     StoredImageView:
       description: A pushed image in the cluster's layer store.
       type: object
@@ -7797,7 +7868,7 @@ components:
           description: A `GitSource` manifest in YAML or JSON.
         token:
           type: string
-          description: The HTTP password or access token to store.
+          description: The HTTP password or access token to store. An SSH source can use one only to report statuses.
         sshKey:
           type: string
           description: >-

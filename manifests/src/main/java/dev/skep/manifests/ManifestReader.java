@@ -15,6 +15,7 @@ import dev.skep.manifests.composespec.JobSection;
 import dev.skep.manifests.composespec.PreStartJobs;
 import dev.skep.manifests.composespec.Profiles;
 import dev.skep.manifests.composespec.ServiceAliases;
+import dev.skep.manifests.composespec.StackDependencySection;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.convert.StackConverter;
 import dev.skep.manifests.docker.Namespace;
@@ -198,7 +199,12 @@ public final class ManifestReader {
       ProjectMounts.warnAboutClientPaths(file, recorder.inputs().variables(), problems);
     }
     DesiredStack stack = convert(declared.get(), file);
-    SupportCheck.check(file, stack, options.features(), dialect, problems);
+    SupportCheck.check(
+        dialect.appliesAllKeys() ? StackDependencySection.remove(file) : file,
+        stack,
+        options.features(),
+        dialect,
+        problems);
     return problems.hasErrors()
         ? rejected()
         : new ReadResult.Accepted(

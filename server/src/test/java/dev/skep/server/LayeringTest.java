@@ -365,7 +365,7 @@ class LayeringTest {
         .resideOutsideOfPackages("dev.skep.server.engineproxy", "dev.skep.server.cluster..")
         .and()
         .haveNameNotMatching(
-            ".*\\.(NodeApiClient|WebhookClient|AcmeTransport|HostSelfCheck.Probe|HostTunnelTarget|UnixListener|MasterSocket|TransferLink)")
+            ".*\\.(NodeApiClient|WebhookClient|AcmeTransport|RegistrySession|HostSelfCheck.Probe|HostTunnelTarget|UnixListener|MasterSocket|TransferLink)")
         .should()
         .callCodeUnitWhere(
             DescribedPredicate.describe(

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.images.HeldImages;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.node.DashboardRules;
 import dev.skep.admission.payload.BackupPasswords;
@@ -16,6 +17,7 @@ import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PayloadRollout;
 import dev.skep.admission.service.PlacementAdmission;
 import dev.skep.admission.service.PortTransfers;
+import dev.skep.admission.service.StackOrder;
 import dev.skep.admission.service.StandbyCheck;
 import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.stack.StackAdmission;
@@ -42,6 +44,7 @@ import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ResourceReferences;
@@ -87,14 +90,19 @@ public final class ApplySetAdmission {
       DesiredObjects desired,
       StagedPayloads staged,
       ApplyOptions options) {
-    TransactionBuilder tx = new TransactionBuilder(request, "apply");
+    TransactionBuilder tx = new TransactionBuilder(request, ServiceRevision.Cause.APPLY);
     Optional<ApplySetAdmission> set =
         options.set().map(name -> new ApplySetAdmission(state, tx, name, options.transferred()));
     set.ifPresent(admission -> admission.applyObjects(desired, staged));
     for (DesiredStack stack : desired.stacks()) {
       ExpiryRules.checkApply(state, tx, stack.name(), options.ttl(), set.isPresent());
       new StackTransition(
-              state, tx, stack, options.prunesStacks(), options.retry(), options.files())
+              state,
+              tx,
+              HeldImages.keep(state, tx, stack),
+              options.prunesStacks(),
+              options.retry(),
+              options.files())
           .apply(staged, options.ttl());
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
@@ -111,6 +119,7 @@ public final class ApplySetAdmission {
     DashboardRules.check(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     PlacementAdmission.check(state, tx);
+    StackOrder.check(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     set.ifPresent(admission -> admission.write(EventReason.SET_APPLIED));
@@ -129,6 +138,7 @@ public final class ApplySetAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "delete");
     ApplySetAdmission admission = new ApplySetAdmission(state, tx, set, Set.of());
     admission.remove(toRemove);
+    StackOrder.check(state, tx);
     PlacementAdmission.check(state, tx);
     if (toRemove.stream().anyMatch(object -> object.kind() == Kind.INGRESS)) {
       // The proxy returns to the default ports, which a service may publish by now.

@@ -86,12 +86,13 @@ public final class TransactionBuilder {
               .formatted(spec.name()));
     }
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
-    // A user who rotates a secret has not reviewed the services that use it.
+    // A user who rotates a secret or updates an image has not reviewed the services that use it.
     UnaryOperator<FileReference> anyContent = file -> file.withDigest("");
     boolean keepsAuthor =
-        spec.withForceUpdateOf(current.spec())
-            .mapFiles(anyContent)
-            .hasSameTaskConfig(current.spec().mapFiles(anyContent));
+        operation.equals(ServiceRevision.Cause.IMAGE_UPDATE)
+            || spec.withForceUpdateOf(current.spec())
+                .mapFiles(anyContent)
+                .hasSameTaskConfig(current.spec().mapFiles(anyContent));
     ServiceRevision next =
         ServiceRevision.of(
                 newId(Kind.SERVICE_REVISION, spec.name()), service.id(), service.number() + 1, spec)

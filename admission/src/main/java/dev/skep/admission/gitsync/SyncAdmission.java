@@ -21,6 +21,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.slots.DependencyGate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -145,9 +146,24 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
             .withSelfHeal(false)
             .withAt(request.receivedAt())
             .withChanges(List.of());
+    // The commit can fix a dependency that another source applies.
+    if (latest.outcome() == RolloutOutcome.FAILED && awaitsOtherStack(state, latest)) {
+      sync = sync.withOutcome(RolloutOutcome.PROGRESSING).withMessage("").withCause("");
+    }
     GitSource emptied = source.updateSyncs(latest.revision(), GitSync::withoutServices);
     return record(
         source, append(emptied, sync), List.of(appliedEvent(source, List.of())), nothing(request));
+  }
+
+  private static boolean awaitsOtherStack(ClusterState state, GitSync sync) {
+    return sync.services().stream()
+        .flatMap(id -> state.serviceRevision(id).stream())
+        .filter(revision -> !revision.spec().stackDependencies().isEmpty())
+        .anyMatch(revision ->
+            state
+                .service(revision.service())
+                .filter(it -> !it.isRemoving() && !DependencyGate.of(state, it, revision).isOpen())
+                .isPresent());
   }
 
   /**
@@ -155,12 +171,20 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
    *
    * @param outcome {@code REJECTED} or {@code BLOCKED}
    * @param problems at least one error
+   * @param cause the {@linkplain GitSync#cause public cause}
    */
   public AdmittedRequest notApplied(
-      ClusterState state, Request request, RolloutOutcome outcome, List<String> problems) {
+      ClusterState state,
+      Request request,
+      RolloutOutcome outcome,
+      List<String> problems,
+      String cause) {
     GitSource source = current(state);
     GitSync sync =
-        newSync(request, outcome).withMessage(problems.getFirst()).withProblems(problems);
+        newSync(request, outcome)
+            .withMessage(problems.getFirst())
+            .withProblems(problems)
+            .withCauseFor(source, cause);
     boolean known =
         source
             .latest()
@@ -191,7 +215,8 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
         List.of(),
         List.of(),
         List.of(),
-        Duration.ZERO);
+        Duration.ZERO,
+        "");
   }
 
   /** Appends a sync. Repeated retries and self-healing replace each other in the history. */

@@ -151,10 +151,10 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
 
   /**
    * Returns the platforms to use when the image digest is unchanged. Discovering new platforms must
-   * not by itself cause tasks to be replaced.
+   * not by itself cause tasks to be replaced. A single platform can come from an earlier file.
    */
   private static List<String> platforms(List<String> current, List<String> resolved) {
-    return current.isEmpty() || resolved.isEmpty() ? current : resolved;
+    return current.size() != 1 || resolved.isEmpty() ? current : resolved;
   }
 
   private static ServiceSpec withImage(

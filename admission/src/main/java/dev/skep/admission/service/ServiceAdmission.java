@@ -219,6 +219,7 @@ public final class ServiceAdmission {
     Service service = ObjectLookup.service(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "service rm");
     PlacementAdmission.checkRemoval(state, service);
+    StackOrder.checkRemoval(state, service);
     remove(tx, service);
     return tx.build();
   }
@@ -244,7 +245,7 @@ public final class ServiceAdmission {
                     ("Service %s has no earlier configuration to roll back to. To change it,"
                             + " use 'skep service update' or 'skep apply'.")
                         .formatted(service.meta().name())));
-    TransactionBuilder tx = new TransactionBuilder(request, "service rollback");
+    TransactionBuilder tx = new TransactionBuilder(request, ServiceRevision.Cause.SERVICE_ROLLBACK);
     checkNetworks(state, tx, previous);
     checkLoopbackPorts(state, tx, service, previous);
     AbandonedVolumes.ofRollback(state, service, previous)

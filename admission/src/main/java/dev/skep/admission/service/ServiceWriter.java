@@ -18,6 +18,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.AbandonedVolumes;
 import dev.skep.controllers.slots.Canaries;
+import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.ServiceSlots;
 import java.util.List;
 import java.util.Objects;
@@ -126,7 +127,8 @@ public final class ServiceWriter {
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
    * Scaling an autoscaled service also keeps the target, and so does a change that would otherwise
-   * roll back automatically to a spec whose update has failed, or whose canary was never promoted.
+   * roll back automatically to a spec whose update has failed or never started, or whose canary was
+   * never promoted.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
@@ -134,8 +136,17 @@ public final class ServiceWriter {
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
         || Canaries.stableRevision(state, service).isPresent()
-        || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))
+        || (spec.update().onFailure() == FailureAction.ROLLBACK
+            && (hasFailedUpdate(service) || hasWaitingUpdate(state, service)))
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
+  }
+
+  private static boolean hasWaitingUpdate(ClusterState state, Service service) {
+    return service.previousRevision() != null
+        && state
+            .serviceRevision(service.revision())
+            .filter(current -> !DependencyGate.of(state, service, current).isOpen())
+            .isPresent();
   }
 
   /** A failed rollback does not count, because its previous spec has also failed. */

@@ -13,6 +13,7 @@ import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.service.PlacementAdmission;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.service.StackOrder;
 import dev.skep.admission.service.StandbyCheck;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeRisk;
@@ -71,6 +72,7 @@ public final class StackAdmission {
     BackupPasswords.warnIfLost(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     PlacementAdmission.checkRollback(state, tx);
+    StackOrder.check(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     AdmittedRequest admitted =
@@ -96,6 +98,7 @@ public final class StackAdmission {
     }
     TransactionBuilder tx = new TransactionBuilder(request, "stack rm");
     remove(state, tx, name);
+    StackOrder.check(state, tx);
     return tx.build();
   }
 
@@ -105,6 +108,7 @@ public final class StackAdmission {
     Optional<RemovedStack> copy = StackRetention.find(state, name);
     if (exists(state, name)) {
       markRemoving(state, tx, name, StackServices.of(state, name));
+      StackOrder.check(state, tx);
     } else if (copy.isEmpty()) {
       throw ObjectLookup.stackNotFound(name);
     }
@@ -129,6 +133,7 @@ public final class StackAdmission {
       ClusterState state, Request request, String reference) {
     Service service = ObjectLookup.service(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "service rm");
+    StackOrder.checkPartialRemoval(state, service);
     ServiceAdmission.remove(tx, service);
     String name = service.meta().labels().get(Stack.NAMESPACE_LABEL);
     if (name != null && NameRules.validateObjectName(name).isEmpty()) {

@@ -1,6 +1,7 @@
 package dev.skep.admission.stack;
 
 import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -69,7 +70,7 @@ record StackRollback(
         .rollBackTo(target, contents);
     warnAboutJobs();
     PayloadRollout.warnAboutEarlierSecrets(state, tx);
-    if (!tx.changesNothing()) {
+    if (!tx.changesNothing() && !changesOnlyFollowedDigests()) {
       state.gitSourceOf(stack).ifPresent(this::warnAboutSource);
     }
   }
@@ -85,6 +86,23 @@ record StackRollback(
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"
                 .formatted(next.spec().name(), target.number()))
         .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.JOB_AFFECTED, message, false)));
+  }
+
+  /** The files request no specific digest for a service that follows its tag. */
+  private boolean changesOnlyFollowedDigests() {
+    return tx.changes().stream()
+            .filter(change -> change.isChange() && change.kind() != Kind.STACK)
+            .allMatch(change ->
+                change.kind() == Kind.SERVICE && change.action() == ObjectChange.Action.UPDATED)
+        && tx.written(ServiceRevision.class)
+            .map(ServiceRevision::spec)
+            .allMatch(next ->
+                next.followsTag()
+                    && current(next)
+                        .filter(live ->
+                            live.withImageDigest(next.image().digest())
+                                .equals(next.withForceUpdateOf(live)))
+                        .isPresent());
   }
 
   /** Self-healing would undo the rollback within seconds, unless the latest commit has failed. */

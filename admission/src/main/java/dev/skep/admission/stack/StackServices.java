@@ -84,7 +84,9 @@ final class StackServices {
             .filter(service -> !names.contains(service.meta().name()))
             .toList();
     desired.forEach(spec -> attributeTo(Kind.SERVICE, spec.name(), () -> check(spec)));
-    obsolete.forEach(prune ? this::remove : this::keep);
+    List<String> dependencies =
+        desired.stream().findFirst().map(ServiceSpec::stackDependencies).orElse(List.of());
+    obsolete.forEach(prune ? this::remove : service -> keep(service, dependencies));
     desired.forEach(this::apply);
   }
 
@@ -112,7 +114,15 @@ final class StackServices {
     tx.reportRemovals(Removals.ofService(state, state.spec(service.id()).orElseThrow()));
   }
 
-  private void keep(Service service) {
+  /** The dependencies belong to the stack, so a service that has left its files still gets them. */
+  private void keep(Service service, List<String> dependencies) {
+    ServiceSpec live = state.spec(service.id()).orElseThrow();
+    if (!live.stackDependencies().equals(dependencies)) {
+      ServiceSpec next = live.withStackDependencies(dependencies);
+      List<FieldChange> fields = FieldDiff.changed(state, service, next, null);
+      revisions.put(live.name(), ServiceWriter.revise(state, tx, service, next, fields).id());
+      return;
+    }
     tx.reportChange(service, ObjectChange.Action.KEPT);
     revisions.put(service.meta().name(), service.revision());
   }

@@ -19,9 +19,11 @@ import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RolloutProgress;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -131,8 +133,26 @@ final class StackWriter {
       tx.event(
           stack,
           cause.eventReason(),
-          cause.prefix() + summary() + expiry.map(it -> "; expires in " + it.ttlText()).orElse(""));
+          cause.prefix()
+              + summary()
+              + expiry
+                  .filter(it -> it.renewedAt().equals(Instant.EPOCH))
+                  .map(it -> "; expires in " + it.ttlText())
+                  .orElse(""));
     }
+  }
+
+  /** Writes a revision in which only the images of some services differ from the latest one. */
+  void replaceServices(Map<String, Id> revisions) {
+    Stack.Revision latest = before().orElseThrow();
+    Map<String, Id> services = new HashMap<>(latest.services());
+    services.replaceAll(revisions::getOrDefault);
+    write(
+        new StackContents(services, latest.networks(), latest.secrets(), latest.configs()),
+        List.of(),
+        latest.files(),
+        existing.map(Stack::expiry),
+        new Cause(EventReason.STACK_APPLIED, "image update; "));
   }
 
   private Stack.Revision next(StackContents parts, List<String> files, Cause cause) {

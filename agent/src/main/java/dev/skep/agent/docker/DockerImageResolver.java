@@ -17,6 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +84,31 @@ public final class DockerImageResolver implements ImageResolver {
     byte[] json = Base64.getUrlDecoder().decode(credentials.toHeader(registry));
     engine.send(
         "POST", "/auth", new ByteArrayInputStream(json), LOGIN_TIMEOUT, MAX_LOGIN_RESPONSE_BYTES);
+  }
+
+  @Override
+  public RegistrySettings registrySettings(ImageName image) throws RuntimeFailure {
+    Registries config =
+        Objects.requireNonNullElse(
+            engine.get("/info", "", Info.class).registries(), new Registries(null, null, null));
+    Registries.Index index =
+        config.indexes() == null ? null : config.indexes().get(image.registry().host());
+    return new RegistrySettings(
+        index != null && Boolean.FALSE.equals(index.secure()),
+        orEmpty(config.insecureRanges()),
+        image.registry().equals(RegistryName.DOCKER_HUB) ? orEmpty(config.mirrors()) : List.of(),
+        Optional.of(HostRegistryCredentials.forCurrentUser().authHeaderFor(image))
+            .filter(header -> !header.isEmpty())
+            .map(Bytes::utf8));
+  }
+
+  private record Info(@JsonProperty("RegistryConfig") @Nullable Registries registries) {}
+
+  private record Registries(
+      @JsonProperty("InsecureRegistryCIDRs") @Nullable List<String> insecureRanges,
+      @JsonProperty("IndexConfigs") @Nullable Map<String, Index> indexes,
+      @JsonProperty("Mirrors") @Nullable List<String> mirrors) {
+    record Index(@JsonProperty("Secure") @Nullable Boolean secure) {}
   }
 
   /** The distribution inspect response, for which docker-java has no command. */

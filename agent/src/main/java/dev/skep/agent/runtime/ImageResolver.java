@@ -69,6 +69,26 @@ public interface ImageResolver extends AutoCloseable {
    */
   void verifyLogin(RegistryName registry, RegistryAuth credentials) throws RuntimeFailure;
 
+  /**
+   * How this host reaches a registry.
+   *
+   * @param insecure whether the registry may use plain HTTP or any certificate
+   * @param insecureRanges the CIDR ranges in which every registry is insecure
+   * @param mirrors the URLs to try before the registry
+   * @param login the host's own {@code X-Registry-Auth} header value, or empty if it has none
+   */
+  record RegistrySettings(
+      boolean insecure, List<String> insecureRanges, List<String> mirrors, Optional<Bytes> login) {
+    /** The settings of a registry that the host does not configure. */
+    public static final RegistrySettings DEFAULTS =
+        new RegistrySettings(false, List.of(), List.of(), Optional.empty());
+  }
+
+  /** Returns the settings with which the engine would pull an image. */
+  default RegistrySettings registrySettings(ImageName image) throws RuntimeFailure {
+    return RegistrySettings.DEFAULTS;
+  }
+
   /** Looks up an image on this host. Returns empty if it is not present. */
   Optional<LocalImage> findLocal(String image) throws RuntimeFailure;
 

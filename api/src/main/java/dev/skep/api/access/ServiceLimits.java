@@ -12,6 +12,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -38,6 +39,12 @@ public record ServiceLimits(ClusterState state, Access access, Map<Id, Resource>
         addVolume(spec, mount, required);
       }
     }
+    // Such a dependency shows the other stack's errors, and hinders its removal.
+    StackDependency.of(spec)
+        .map(StackDependency::stack)
+        .filter(stack -> !access.manages(stack))
+        .distinct()
+        .forEach(stack -> required.add(outside(Grant.EXTERNAL_NETWORKS, Kind.STACK, stack)));
     List<String> problems = new ArrayList<>();
     for (RequiredGrant requirement : required) {
       if (!access.has(requirement.grant())) {

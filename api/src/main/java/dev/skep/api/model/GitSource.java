@@ -1,11 +1,15 @@
 package dev.skep.api.model;
 
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param syncs the most recent syncs, oldest first and at most {@link #MAX_SYNCS}
  * @param error why the repository cannot be read, or null if the last poll succeeded
  * @param drift the differences between the cluster and the latest sync, at most {@link #MAX_DRIFT}
+ * @param reported the last status that the server accepted for each recent commit, oldest first
+ * @param reportProblem why the status of the latest commit cannot be reported, or empty
  */
 @Withers
 public record GitSource(
@@ -32,7 +38,9 @@ public record GitSource(
     long pollRequests,
     List<GitSync> syncs,
     @Nullable FetchError error,
-    List<Difference> drift)
+    List<Difference> drift,
+    @SinceLevel(2) List<CommitStatus> reported,
+    @SinceLevel(2) String reportProblem)
     implements Resource, GitSourceBuilder.With {
   /** Maximum number of sources in a cluster. The leader runs one thread for each. */
   public static final int MAX_SOURCES = 100;
@@ -51,18 +59,28 @@ public record GitSource(
   public GitSource {
     syncs = Immutable.list(syncs);
     drift = Immutable.list(drift);
+    reported = Immutable.list(reported);
+    reportProblem = Immutable.string(reportProblem);
   }
 
   /** Creates a source that has not synced yet. */
   public static GitSource of(Metadata meta, GitSourceSpec spec) {
-    return new GitSource(meta, spec, 1, 0, 0, List.of(), null, List.of());
+    return new GitSource(meta, spec, 1, 0, 0, List.of(), null, List.of(), List.of(), "");
   }
 
   /** Returns a copy with another spec, which requests the poll or sync that the change needs. */
   public GitSource reconfigure(GitSourceSpec next) {
+    boolean sameUrl = next.url().equals(spec.url());
+    GitSource changed = withSpec(next);
+    if (!sameUrl || !Objects.equals(next.reportStatus(), spec.reportStatus())) {
+      // A new receiver gets the latest commit of its repository, and no earlier one.
+      List<CommitStatus> skipped =
+          changed.withReported(List.of()).statuses().stream().skip(sameUrl ? 1 : 0).toList();
+      changed = changed.withReported(skipped.reversed()).withReportProblem("");
+    }
     return next.equals(spec)
         ? this
-        : withSpec(next)
+        : changed
             .withGeneration(next.appliesLike(spec) ? generation : generation + 1)
             .withPollRequests(pollRequests + 1);
   }
@@ -75,6 +93,46 @@ public record GitSource(
   /** Returns the most recent sync that was applied, or empty if there has been none. */
   public Optional<GitSync> lastApplied() {
     return syncs.reversed().stream().filter(sync -> sync.outcome().isApplied()).findFirst();
+  }
+
+  /**
+   * Returns the statuses that the server should show, newest first. A commit that has left the
+   * history while it was pending counts as superseded.
+   */
+  public List<CommitStatus> statuses() {
+    Map<String, CommitStatus> statuses = new LinkedHashMap<>();
+    syncs.reversed().stream()
+        .filter(sync -> !sync.selfHeal())
+        .map(this::statusOf)
+        .forEach(status -> statuses.putIfAbsent(status.commit(), status));
+    reported.reversed().stream()
+        .filter(status -> status.outcome() == RolloutOutcome.PROGRESSING)
+        .map(status ->
+            new CommitStatus(status.commit(), status.sync(), RolloutOutcome.SUPERSEDED, ""))
+        .forEach(status -> statuses.putIfAbsent(status.commit(), status));
+    return spec.reportStatus() == null
+        ? List.of()
+        : statuses.values().stream().limit(2L * MAX_SYNCS).toList();
+  }
+
+  /** Self-healing changes a status only by restoring a commit that a manual change superseded. */
+  private CommitStatus statusOf(GitSync sync) {
+    String commit = sync.commit().id();
+    CommitStatus converged = new CommitStatus(commit, sync.number(), RolloutOutcome.CONVERGED, "");
+    boolean restored =
+        sync.outcome() == RolloutOutcome.SUPERSEDED
+            && (reported.contains(converged)
+                || syncs.stream()
+                    .filter(it -> it.number() > sync.number() && it.commit().id().equals(commit))
+                    .anyMatch(it -> it.outcome() == RolloutOutcome.CONVERGED));
+    return restored
+        ? converged
+        : new CommitStatus(commit, sync.number(), sync.outcome(), sync.cause());
+  }
+
+  /** Returns the {@link #statuses} that the server has not accepted yet. */
+  public List<CommitStatus> unreported() {
+    return statuses().stream().filter(status -> !reported.contains(status)).toList();
   }
 
   /** Returns a copy in which each applied sync of a cluster revision is updated. */

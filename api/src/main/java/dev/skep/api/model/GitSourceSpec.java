@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of a {@link GitSource} (docs/reference/manifests.md).
@@ -30,6 +31,7 @@ import java.util.stream.Stream;
  *     format; empty to accept unsigned commits
  * @param webhookSecret the name of the secret that authenticates push webhooks, or empty to reject
  *     all webhooks
+ * @param reportStatus how to report the outcomes of commits to the server, or null to report none
  */
 @Withers
 public record GitSourceSpec(
@@ -49,7 +51,8 @@ public record GitSourceSpec(
     Access access,
     Credentials credentials,
     List<String> allowedSigners,
-    String webhookSecret)
+    String webhookSecret,
+    @SinceLevel(2) @Nullable StatusReporting reportStatus)
     implements GitSourceSpecBuilder.With {
   /** The ref of the repository's default branch. */
   public static final String DEFAULT_BRANCH = "HEAD";
@@ -88,7 +91,8 @@ public record GitSourceSpec(
         Access.ADMIN,
         new Credentials("", "", "", "", ""),
         List.of(),
-        "");
+        "",
+        null);
   }
 
   /** Returns whether the repository is accessed over SSH rather than HTTP or HTTPS. */
@@ -98,9 +102,18 @@ public record GitSourceSpec(
 
   /** Returns the names of the secrets that the source uses. */
   public List<String> secrets() {
-    return Stream.of(credentials.token(), credentials.sshKey(), webhookSecret)
+    return Stream.of(credentials.token(), credentials.sshKey(), webhookSecret, statusToken())
         .filter(name -> !name.isEmpty())
+        .distinct()
         .toList();
+  }
+
+  /** Returns the name of the secret with which statuses are reported, or empty if there is none. */
+  public String statusToken() {
+    if (reportStatus == null) {
+      return "";
+    }
+    return reportStatus.token().isEmpty() ? credentials.token() : reportStatus.token();
   }
 
   /** Returns whether both specs apply a commit in the same way, regardless of when they do so. */
@@ -111,6 +124,7 @@ public record GitSourceSpec(
         .withSelfHeal(other.selfHeal)
         .withCredentials(other.credentials)
         .withWebhookSecret(other.webhookSecret)
+        .withReportStatus(other.reportStatus)
         .equals(other);
   }
 

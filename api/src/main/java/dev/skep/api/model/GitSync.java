@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
  * @param monitored the revisions of the source's other services that were healthy before the
  *     commit, and must remain so; emptied like {@code services}
  * @param monitor how long the monitored services must remain healthy after the rollout
+ * @param cause the reason for a failure, with only names, positions and reason codes. Unlike the
+ *     message, it can be published. It is empty unless the source reports statuses.
  */
 @Withers
 public record GitSync(
@@ -46,7 +49,8 @@ public record GitSync(
     List<String> problems,
     List<Id> services,
     List<Id> monitored,
-    Duration monitor)
+    Duration monitor,
+    @SinceLevel(2) String cause)
     implements GitSyncBuilder.With {
   /** Maximum number of changes, and of problems. A last line counts the omitted ones. */
   public static final int MAX_LINES = 20;
@@ -56,12 +60,18 @@ public record GitSync(
 
   public GitSync {
     digest = Immutable.string(digest);
+    cause = Strings.storedLine(Immutable.string(cause), MAX_LINE_LENGTH);
     message = Strings.storedLine(Immutable.string(message), MAX_LINE_LENGTH);
     changes = bounded(Immutable.list(changes));
     problems = bounded(Immutable.list(problems));
     services = Immutable.list(services);
     monitored = Immutable.list(monitored);
     monitor = Objects.requireNonNullElse(monitor, Duration.ZERO);
+  }
+
+  /** Returns a copy with a cause, if the source reports it. Only then is the level high enough. */
+  public GitSync withCauseFor(GitSource source, String text) {
+    return withCause(source.spec().reportStatus() == null ? "" : text);
   }
 
   /** Returns a copy that no longer follows any service. */

@@ -675,30 +675,47 @@ public enum ReasonCode {
   DEPENDENCIES_UNMET(
       "A `depends_on` condition is not met. The cause describes the first such dependency.",
       "others",
-      "waiting for service {causes}[; also waiting for {others} other "
-          + "{others|service|services}]"),
+      "waiting for {causes}[; also waiting for {others} other " + "{others|service|services}]"),
   ONE_OFF_NOT_STARTED(
       "A one-off task starts only after its client has attached to it.",
       "service",
-      "{service} to be started by its client"),
+      "service {service} to be started by its client"),
   DEPENDENCY_MISSING(
-      "A required dependency does not exist.", "service", "{service}, which does not exist"),
+      "A required dependency does not exist.",
+      "service",
+      "service {service}, which does not exist"),
   DEPENDENCY_ROLLED_BACK(
       "A dependency was rolled back from the spec that was applied together with this service.",
       "service",
-      "{service}, whose update was rolled back; apply the stack again or roll it back"),
+      "service {service}, whose update was rolled back; apply the stack again or roll it back"),
+  DEPENDENCY_STACK_MISSING(
+      "A stack in `x-skep.depends_on` does not exist.",
+      "stack",
+      "stack {stack}, which does not exist"),
+  DEPENDENCY_STACK_ROLLED_BACK(
+      "A service of a stack in `x-skep.depends_on` was rolled back from the spec in its files.",
+      "service, stack",
+      "service {service}, whose update was rolled back; deploy a fixed version of stack {stack}, or apply its earlier files"),
+  DEPENDENCY_SOURCE_BEHIND(
+      "A stack in `x-skep.depends_on` belongs to another Git source, which has not applied the same commit.",
+      "source, commit",
+      "Git source {source} to apply commit {commit}"),
+  DEPENDENCY_UPDATING(
+      "A service of a stack in `x-skep.depends_on` has an update that can still fail.",
+      "service",
+      "service {service} to finish its update[; {causes}]"),
   DEPENDENCY_NOT_STARTED(
       "The tasks of a dependency have not started.",
       "service, met, required",
-      "{service} to start ({met}/{required} tasks started)[; {causes}]"),
+      "service {service} to start ({met}/{required} tasks started)[; {causes}]"),
   DEPENDENCY_NOT_HEALTHY(
       "The tasks of a dependency are not healthy.",
       "service, met, required",
-      "{service} to become healthy ({met}/{required} tasks healthy)[; {causes}]"),
+      "service {service} to become healthy ({met}/{required} tasks healthy)[; {causes}]"),
   DEPENDENCY_NOT_COMPLETED(
       "The tasks of a dependency have not completed successfully.",
       "service, met, required",
-      "{service} to complete successfully ({met}/{required} tasks completed)[; {causes}]"),
+      "service {service} to complete successfully ({met}/{required} tasks completed)[; {causes}]"),
   TASK_NOT_RESTARTED(
       "A task of a dependency has terminated, and its restart policy allows no further "
           + "attempt.",

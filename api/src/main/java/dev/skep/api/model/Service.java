@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  *     unless its client renews it.
  * @param routeFailures the routes whose requests mostly fail; updating them does not change the
  *     version
+ * @param tag the status of the image tag that the service follows, or null if there is none
  */
 @Withers
 public record Service(
@@ -64,7 +65,8 @@ public record Service(
     @Nullable RebalanceStatus rebalance,
     @Nullable RolloutReview review,
     @SinceLevel(2) @Nullable Id oneOffOf,
-    @SinceLevel(2) List<RouteFailure> routeFailures)
+    @SinceLevel(2) List<RouteFailure> routeFailures,
+    @SinceLevel(2) @Nullable TagStatus tag)
     implements Resource, ServiceBuilder.With {
   /** The label of a one-off task's container, as {@code docker compose run} sets it. */
   public static final String ONE_OFF_LABEL = "com.docker.compose.oneoff";
@@ -79,7 +81,32 @@ public record Service(
   public static Service create(Metadata meta, Id revision) {
     return new Service(
         meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null, null,
-        List.of());
+        List.of(), null);
+  }
+
+  /** Returns the cause of the latest change that replaced tasks, or empty if there was none. */
+  public Optional<ServiceRevision.Cause> lastRolloutCause() {
+    return changes.reversed().stream()
+        .filter(SpecChange::replacesTasks)
+        .findFirst()
+        .map(SpecChange::cause);
+  }
+
+  /** Returns whether the task template results from an automatic or a manual rollback. */
+  public boolean wasRolledBack() {
+    return lastRolloutCause()
+        .filter(cause -> cause.failure() || ServiceRevision.Cause.isManualRollback(cause))
+        .isPresent();
+  }
+
+  /** Returns the status of the image tag, which is empty at first. */
+  public TagStatus tagStatus() {
+    return tag == null ? TagStatus.NONE : tag;
+  }
+
+  /** Returns a copy with another status of its image tag. An empty status is not stored. */
+  public Service withTagStatus(TagStatus status) {
+    return withTag(status.equals(TagStatus.NONE) ? null : status);
   }
 
   /**

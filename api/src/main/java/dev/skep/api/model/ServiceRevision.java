@@ -38,6 +38,15 @@ public record ServiceRevision(
     /** The operation of a stack rollback. */
     public static final String STACK_ROLLBACK = "stack rollback";
 
+    /** The operation of a requested service rollback. */
+    public static final String SERVICE_ROLLBACK = "service rollback";
+
+    /** The operation that applies manifests, from files or from Git. */
+    public static final String APPLY = "apply";
+
+    /** The operation that gives services the current digest of their image tag. */
+    public static final String IMAGE_UPDATE = "image update";
+
     /** The cause of a change whose reason is unknown. */
     public static final Cause UNKNOWN = new Cause("", "", null);
 
@@ -58,6 +67,21 @@ public record ServiceRevision(
     /** Returns whether a cause is the rollback of a stack, which is otherwise an ordinary apply. */
     public static boolean isStackRollback(Cause cause) {
       return cause.equals(request(cause.actor, STACK_ROLLBACK));
+    }
+
+    /** Returns whether a cause is a user's rollback of a service or a stack. */
+    public static boolean isManualRollback(Cause cause) {
+      return cause.equals(request(cause.actor, SERVICE_ROLLBACK)) || isStackRollback(cause);
+    }
+
+    /** Returns whether a cause is an automatic or a requested update of only the digest. */
+    public static boolean isImageUpdate(Cause cause) {
+      return cause.equals(request(cause.actor, IMAGE_UPDATE));
+    }
+
+    /** Returns whether a cause changes a digest only to the one that the image's tag has. */
+    public static boolean advancesImage(Cause cause) {
+      return cause.operation.equals(APPLY) || isImageUpdate(cause);
     }
 
     /** Returns the cause for an automatic rollback after a failed update. */

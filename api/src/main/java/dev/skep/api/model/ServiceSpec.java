@@ -8,6 +8,7 @@ import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.HostIp;
+import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.NameRules;
@@ -56,6 +57,10 @@ import org.jspecify.annotations.Nullable;
  *     restart tasks.
  * @param disruption the disruption budget, or null for the default. Changing it does not restart
  *     tasks.
+ * @param stackDependencies the {@linkplain StackDependency other stacks and their services} that
+ *     the tasks also wait for. Changing them does not restart tasks.
+ * @param imageUpdate how the service follows its image tag, or null if it does not. Changing it
+ *     does not restart tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -74,13 +79,16 @@ public record ServiceSpec(
     @Nullable BackupHook backup,
     @Nullable StandbySpec standby,
     @Nullable RolloutSpec rollout,
-    @SinceLevel(2) @Nullable DisruptionSpec disruption)
+    @SinceLevel(2) @Nullable DisruptionSpec disruption,
+    @SinceLevel(2) List<String> stackDependencies,
+    @SinceLevel(2) @Nullable ImageUpdateSpec imageUpdate)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
     dependencies = Immutable.list(dependencies);
     routes = Immutable.list(routes);
     swarmSyntax = Immutable.list(swarmSyntax);
+    stackDependencies = Immutable.list(stackDependencies);
   }
 
   /** Creates a spec without routes that the Docker API returns in its standard form. */
@@ -109,7 +117,30 @@ public record ServiceSpec(
         null,
         null,
         null,
+        null,
+        List.of(),
         null);
+  }
+
+  /** Returns whether the tasks wait for any service, in this stack or another. */
+  public boolean hasDependencies() {
+    return !dependencies.isEmpty() || !stackDependencies.isEmpty();
+  }
+
+  /** Returns the image reference of the tasks. */
+  public ImageName image() {
+    return ImageName.of(task.container().image());
+  }
+
+  /** Returns a copy whose image is pinned to a digest. */
+  public ServiceSpec withImageDigest(String digest) {
+    return withTask(
+        task.withContainer(task.container().withImage(image().withDigest(digest).toString())));
+  }
+
+  /** Returns whether the leader checks the image's tag for new digests. */
+  public boolean followsTag() {
+    return imageUpdate != null && image().hasTag();
   }
 
   /** Returns the canary that precedes the service's updates, or empty if there is none. */

@@ -26,6 +26,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Snapshot.WaitReasonEntry;
@@ -335,14 +336,17 @@ public final class ClusterState {
 
   /** Returns the Git source that manages a stack, unless it is suspended. */
   public Optional<GitSource> gitSourceOf(Stack stack) {
+    return gitSourcesOf(stack).filter(source -> !source.spec().suspend()).findFirst();
+  }
+
+  /** Returns the Git sources whose apply set has a stack, including suspended ones. */
+  public Stream<GitSource> gitSourcesOf(Stack stack) {
     return gitSources()
-        .filter(source -> !source.spec().suspend())
         .filter(source ->
             idByName(Kind.SET, source.spec().set())
                 .flatMap(this::applySet)
                 .flatMap(set -> set.member(Kind.STACK, stack.id()))
-                .isPresent())
-        .findFirst();
+                .isPresent());
   }
 
   public Stream<GitSource> gitSources() {
@@ -570,9 +574,32 @@ public final class ClusterState {
     return indexes.affinities().containsKey(name);
   }
 
-  /** Returns whether any service depends on the named service. */
-  public boolean hasDependents(String name) {
-    return indexes.dependents().containsKey(name);
+  /**
+   * Returns the {@link #dependents} of a service, and the services that depend on any part of its
+   * stack. Most services have none, and tasks change often, so that case is fast.
+   */
+  public List<Service> allDependents(Service service) {
+    String name = service.meta().name();
+    String stack = Indexes.stackKey(Stack.nameIn(service.meta().labels()));
+    return indexes.dependents().containsKey(name) || indexes.dependents().containsKey(stack)
+        ? Stream.concat(dependents(name), dependents(stack)).toList()
+        : List.of();
+  }
+
+  /** Returns the active services that an item of {@code x-skep.depends_on} selects, by name. */
+  public List<Service> servicesOf(StackDependency dependency) {
+    return activeServices()
+        .filter(service -> dependency.stack().equals(Stack.nameIn(service.meta().labels())))
+        .filter(service -> spec(service.id()).filter(dependency::selects).isPresent())
+        .sorted(Comparator.comparing(service -> service.meta().name()))
+        .toList();
+  }
+
+  /** Returns the existing services that the tasks of a spec wait for, in any stack. */
+  public Stream<Service> dependenciesOf(ServiceSpec spec) {
+    return Stream.concat(
+        spec.dependencies().stream().flatMap(it -> serviceByName(it.service()).stream()),
+        StackDependency.of(spec).flatMap(it -> servicesOf(it).stream()));
   }
 
   /**

@@ -211,7 +211,9 @@ record CommitStamp(
       return desired.withUpdate(before.update());
     }
     boolean startsRollout = desired.rollout() == 0;
-    Service stamped = startsRollout ? initialize(desired) : updateInPlace(before, desired, next);
+    Service stamped =
+        (startsRollout ? initialize(desired) : updateInPlace(before, desired, next))
+            .withTagStatus(before.tagStatus().after(revisions.apply(before.revision()), next));
     if (ServiceRevision.Cause.isAutoscaler(next.cause())) {
       // The autoscaler carries out the current spec, so it supersedes no change of a user.
       return stamped;

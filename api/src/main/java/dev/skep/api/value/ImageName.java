@@ -22,6 +22,9 @@ public record ImageName(String tagged, String digest) {
   /** Maximum length of the registry and repository together. */
   private static final int MAX_LENGTH = 255;
 
+  /** The number of hexadecimal digits with which messages show a digest. */
+  private static final int SHORT_DIGEST_LENGTH = 12;
+
   private static final String LABEL = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
   private static final String COMPONENT = "[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*";
   private static final Pattern HOST =
@@ -65,6 +68,12 @@ public record ImageName(String tagged, String digest) {
                   : "use a value such as nginx, nginx:1.27 or registry.example/team/app:1.0"));
     }
     return name.familiar().withDefaultTag();
+  }
+
+  /** Abbreviates a digest as Docker does. */
+  public static String abbreviate(String digest) {
+    String hex = digest.substring(digest.indexOf(':') + 1);
+    return hex.substring(0, Math.min(SHORT_DIGEST_LENGTH, hex.length()));
   }
 
   /** Returns whether the reference is pinned to a digest. */

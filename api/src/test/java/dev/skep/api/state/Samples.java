@@ -150,7 +150,8 @@ public final class Samples {
         List.of(),
         List.of(),
         List.of(),
-        Duration.ZERO);
+        Duration.ZERO,
+        "");
   }
 
   /** Returns a backup of the given volumes that runs only on request. */

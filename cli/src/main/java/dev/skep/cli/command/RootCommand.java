@@ -38,6 +38,7 @@ import dev.skep.cli.command.migration.ImportCommands;
 import dev.skep.cli.command.registry.RegistryCommands;
 import dev.skep.cli.command.service.JobCommands;
 import dev.skep.cli.command.service.ServiceCommands;
+import dev.skep.cli.command.service.TagCommands;
 import dev.skep.cli.command.stack.DeleteCommand;
 import dev.skep.cli.command.stack.StackCommands;
 import dev.skep.cli.command.token.TokenCommands;
@@ -110,7 +111,7 @@ public final class RootCommand extends CommandGroup {
     add("volume", VolumeCommands::new);
     add("secret", SecretCommands::new);
     add("config", ConfigCommands::new);
-    add("image", ImageCommands::new);
+    add("image", () -> new ImageCommands(TagCommands::addTo));
     add("registry", RegistryCommands::new);
     add("token", TokenCommands::new);
     add("backup", BackupCommands::new);

@@ -1,10 +1,12 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.NotificationView;
+import dev.skep.api.wire.rest.OutdatedImageView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.api.wire.rest.StoredImageView;
@@ -168,6 +170,20 @@ public final class ObjectTables {
             String.valueOf(cluster.taskHistoryLimit()),
             String.join(", ", cluster.addressPools()) + ", subnet size /" + cluster.subnetSize(),
             cluster.certificateExpiry()));
+    return table;
+  }
+
+  /** Builds the table of the services whose tag has moved. */
+  public static TextTable outdatedImages(List<OutdatedImageView> images) {
+    TextTable table = TextTable.of("SERVICE", "IMAGE", "CURRENT", "LATEST", "STATUS", "COMMAND");
+    images.forEach(it ->
+        table.addRow(
+            it.service(),
+            it.tag(),
+            ImageName.abbreviate(it.current()),
+            ImageName.abbreviate(it.latest()),
+            it.follows().isEmpty() ? "does not follow its tag" : it.status(),
+            it.command()));
     return table;
   }
 }

@@ -52,6 +52,10 @@ public final class ServicePrettyPrinter {
     policy("UpdateConfig:", " Update order:      ", spec.update());
     policy("RollbackConfig:", " Rollback order:    ", spec.rollback());
     budget(detail.budget());
+    out.addIf(detail.imageUpdates() != null, "Image Updates:\t" + detail.imageUpdates());
+    out.addIf(
+        !detail.stackDependencies().isEmpty(),
+        "Stack Depends On:\t" + String.join(", ", detail.stackDependencies()));
     container(task.container());
     files(task.container());
     out.add("Resources:");

@@ -3,15 +3,11 @@ package dev.skep.controllers.alert;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState.Cause;
-import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
-import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DashboardLinks;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.StatusView.Problem;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -145,35 +141,7 @@ record AlertFormatter(ProblemIndex index) {
         + FIRST_LETTER.matcher(description).replaceFirst(it -> it.group().toLowerCase(Locale.ROOT));
   }
 
-  /**
-   * Returns the URL of an object's page or of the overview, or an empty string if the dashboard has
-   * no address.
-   */
   private String link(Optional<? extends Resource> object) {
-    ClusterState state = index.state();
-    DashboardSpec dashboard = state.settings().effectiveDashboard();
-    String page =
-        object
-            .map(it ->
-                switch (it.kind()) {
-                  case NODE -> "node/" + it.id();
-                  case SERVICE, VOLUME, BACKUP, GITSOURCE ->
-                      it.kind().displayName()
-                          + "/"
-                          + URLEncoder.encode(it.meta().name(), StandardCharsets.UTF_8);
-                  default -> "";
-                })
-            .orElse("");
-    return dashboard.hosts().stream()
-        .findFirst()
-        .or(() ->
-            state
-                .leader()
-                .flatMap(state::node)
-                .map(Node::manager)
-                .map(it -> it.apiAddress().substring(0, it.apiAddress().lastIndexOf(':'))))
-        .filter(_ -> dashboard.enabled())
-        .map(host -> "https://" + host + ":" + dashboard.port() + "/#/" + page)
-        .orElse("");
+    return DashboardLinks.of(index.state(), object);
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
@@ -182,6 +183,7 @@ final class NodeOutage {
     return stopped.stream()
         .anyMatch(server ->
             client.dependencies().stream().anyMatch(it -> it.service().equals(server.name()))
+                || StackDependency.of(client).anyMatch(it -> it.selects(server))
                 || !Collections.disjoint(networks(client), networks(server)));
   }
 

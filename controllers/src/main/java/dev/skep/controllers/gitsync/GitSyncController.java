@@ -78,7 +78,14 @@ public final class GitSyncController implements Controller<Id, GitSyncController
     if (outcome == sync.outcome() && progress.broken().isEmpty()) {
       return Plan.requeueAt(now.plus(outcome.isFailure() ? FAILED_INTERVAL : PROGRESSING_INTERVAL));
     }
-    UnaryOperator<GitSync> update = old -> record(old, progress);
+    UnaryOperator<GitSync> update =
+        old ->
+            record(old, progress)
+                .withCauseFor(
+                    source,
+                    progress.cause().isEmpty() && outcome.isFailure()
+                        ? old.cause()
+                        : progress.cause());
     return Plan.of(
         List.of(Precondition.unchanged(source)),
         List.of(

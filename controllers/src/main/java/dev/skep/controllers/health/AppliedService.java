@@ -18,6 +18,7 @@ import dev.skep.api.model.SpecChange;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HealthView;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -56,7 +57,9 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
   RolloutProgress requests() {
     return new RequestHealth(health.state(), service)
         .reason()
-        .map(it -> outcome(it.is(ReasonCode.REQUESTS_FAILING) ? FAILED : PROGRESSING, it.message()))
+        .map(it ->
+            outcome(
+                it.is(ReasonCode.REQUESTS_FAILING) ? FAILED : PROGRESSING, it.message(), it.code()))
         .orElse(RolloutProgress.DONE);
   }
 
@@ -95,7 +98,7 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     }
     ChangeOutcome change = ChangeOutcome.of(service, applied.meta().version());
     if (change.state() == ChangeOutcome.State.SUPERSEDED && hasOtherCount()) {
-      return outcome(SUPERSEDED, change.message());
+      return outcome(SUPERSEDED, change.message(), "");
     }
     HealthView view = condition();
     boolean failed =
@@ -103,22 +106,30 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     // The runs of a triggered job are not part of a rollout.
     return view.is(HealthView.HEALTHY) || service.jobHistory() != null
         ? requests()
-        : outcome(failed ? FAILED : PROGRESSING, view.message());
+        : outcome(failed ? FAILED : PROGRESSING, view.message(), view.reason());
   }
 
   private RolloutProgress endedBy(SpecChange later, boolean failedBefore) {
     @Nullable Reason pause = later.pauseReason();
     if (later.cause().failure()) {
-      return outcome(ROLLED_BACK, later.cause().message());
+      return outcome(
+          ROLLED_BACK,
+          later.cause().message(),
+          rootCode(Objects.requireNonNull(later.cause().rollback())));
     } else if (later.afterConvergence() && !failedBefore) {
       return RolloutProgress.DONE;
     }
     return pause != null
-        ? outcome(FAILED, pause.message())
-        : outcome(SUPERSEDED, later.describeAsSuccessor());
+        ? outcome(FAILED, pause.message(), rootCode(pause))
+        : outcome(SUPERSEDED, later.describeAsSuccessor(), "");
   }
 
-  private RolloutProgress outcome(RolloutOutcome outcome, String message) {
-    return new RolloutProgress(outcome, "service " + service.meta().name() + ": " + message);
+  private static String rootCode(Reason reason) {
+    return reason.causes().isEmpty() ? reason.code() : rootCode(reason.causes().getFirst());
+  }
+
+  private RolloutProgress outcome(RolloutOutcome outcome, String message, String code) {
+    return new RolloutProgress(outcome, "service " + service.meta().name() + ": " + message)
+        .because(service, code);
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -14,6 +15,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.RestartRule;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,6 +73,7 @@ public final class HealthChanges {
       }
       case Service service -> addService(service);
       case Stack stack -> addRolledBackServices(stack);
+      case GitSource _ -> Dependents.affectedBy(change, state).forEach(this::addService);
       case Node node -> addNode(node, change);
       case null, default -> {
         if (change instanceof Change.WaitReasonChanged(_, Id id, _)) {
@@ -198,7 +201,7 @@ public final class HealthChanges {
       Service next = pending.remove();
       if (services.add(next.id())) {
         stacks.add(ClusterHealth.stackName(next));
-        state.dependents(next.meta().name()).forEach(pending::add);
+        pending.addAll(state.allDependents(next));
       }
     }
   }

@@ -158,8 +158,8 @@ public final class ProgressDeadline {
 
   /** A service waits for as long as its dependencies make progress, and only then starts. */
   private Stream<Instant> ofDependencies(ServiceSpec spec, HealthView health) {
-    return spec.dependencies().stream()
-        .flatMap(dependency -> state.serviceByName(dependency.service()).stream())
+    return state
+        .dependenciesOf(spec)
         .flatMap(dependency ->
             health.is(HealthReason.WAITING_FOR_DEPENDENCY)
                 ? Stream.concat(

@@ -158,9 +158,11 @@ public final class RegressionCheck {
     }
     if (!broken.isEmpty()) {
       return new RolloutProgress(
-          FAILED,
-          describe(broken.getFirst(), " is no longer healthy: "),
-          broken.stream().map(service -> service.applied().id()).toList());
+              FAILED,
+              describe(broken.getFirst(), " is no longer healthy: "),
+              broken.stream().map(service -> service.applied().id()).toList(),
+              "")
+          .because(broken.getFirst().service(), broken.getFirst().condition().reason());
     } else if (!undecided.isEmpty()) {
       return new RolloutProgress(PROGRESSING, describe(undecided.getFirst(), ": "));
     }

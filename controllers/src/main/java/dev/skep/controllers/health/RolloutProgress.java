@@ -11,6 +11,7 @@ import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -37,8 +38,10 @@ import org.jspecify.annotations.Nullable;
  * @param message the condition of the service that determines the outcome, or the warnings of a
  *     converged commit
  * @param broken the applied revisions of the services that were healthy and that the rollout broke
+ * @param cause the object and the reason code of a failure, without any text that a task wrote
  */
-public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> broken) {
+public record RolloutProgress(
+    RolloutOutcome outcome, String message, List<Id> broken, String cause) {
   static final RolloutProgress DONE = new RolloutProgress(CONVERGED, "");
 
   /** Time after the convergence of a stack revision in which a failing service still fails it. */
@@ -52,7 +55,13 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
   }
 
   RolloutProgress(RolloutOutcome outcome, String message) {
-    this(outcome, message, List.of());
+    this(outcome, message, List.of(), "");
+  }
+
+  /** Returns a copy with the cause of a failure. Other outcomes have none. */
+  RolloutProgress because(Resource object, String code) {
+    String text = object.kind().displayName() + " " + object.meta().name() + ": " + code;
+    return new RolloutProgress(outcome, message, broken, outcome.isFailure() ? text : "");
   }
 
   /**
@@ -91,8 +100,9 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
       if (!FloatingAddressView.isServing(condition)
           && set.flatMap(it -> it.member(address.kind(), address.id())).isPresent()) {
         return new RolloutProgress(
-            overdue && condition.is(HealthView.DEGRADED) ? FAILED : PROGRESSING,
-            "floating address " + address.meta().name() + ": " + condition.message());
+                overdue && condition.is(HealthView.DEGRADED) ? FAILED : PROGRESSING,
+                "floating address " + address.meta().name() + ": " + condition.message())
+            .because(address, condition.reason());
       }
     }
     return DONE;

@@ -208,7 +208,7 @@ final class ServiceHealth {
   }
 
   private Optional<HealthView> unmetDependency() {
-    if (spec.dependencies().isEmpty() || requiredSlots == 0) {
+    if (!spec.hasDependencies() || requiredSlots == 0) {
       return Optional.empty();
     }
     return closedGate(DependencyGate.of(state, service, revision));
@@ -243,7 +243,8 @@ final class ServiceHealth {
     // A dependency that has completed, or runs its previous spec, can be healthy.
     boolean settled =
         unmet.reason().has(ReasonCode.TASK_NOT_RESTARTED)
-            || unmet.reason().is(ReasonCode.DEPENDENCY_ROLLED_BACK);
+            || unmet.reason().is(ReasonCode.DEPENDENCY_ROLLED_BACK)
+            || unmet.reason().is(ReasonCode.DEPENDENCY_STACK_ROLLED_BACK);
     return found.isEmpty()
         || found
             .flatMap(cluster::ofDependency)

@@ -10,6 +10,7 @@ import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the condition of a Git source. The first rule that applies wins. */
@@ -17,6 +18,15 @@ final class SourceHealth {
   private SourceHealth() {}
 
   static HealthView of(ClusterHealth health, GitSource source) {
+    HealthView condition = ofSyncs(health, source);
+    return source.reportProblem().isEmpty()
+        ? condition
+        : condition.withWarnings(
+            Stream.concat(condition.warnings().stream(), Stream.of(source.reportProblem()))
+                .toList());
+  }
+
+  private static HealthView ofSyncs(ClusterHealth health, GitSource source) {
     Instant updated = source.meta().updatedAt();
     GitSource.@Nullable FetchError error = source.error();
     @Nullable GitSync sync = source.latest().orElse(null);

@@ -246,8 +246,8 @@ public final class Speculation {
             .sorted()
             .forEach(remaining::add);
         state.spec(service).stream()
-            .flatMap(spec -> spec.dependencies().stream())
-            .flatMap(dependency -> state.idByName(Kind.SERVICE, dependency.service()).stream())
+            .flatMap(state::dependenciesOf)
+            .map(Service::id)
             .forEach(remaining::add);
       }
     }

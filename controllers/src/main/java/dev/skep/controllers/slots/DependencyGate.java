@@ -7,16 +7,18 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The dependency gate of a service, which holds back its tasks until its {@code depends_on}
- * conditions are met.
+ * conditions, and those of its stack, are met.
  *
  * <p>The gate only orders startup and never stops running tasks. It is evaluated for each service
  * change that creates new tasks, and stays open once a task of that change has been allowed to
@@ -48,7 +50,7 @@ public record DependencyGate(List<Unmet> unmet) {
   /**
    * A dependency whose condition is not met.
    *
-   * @param service the name of the service that is depended on
+   * @param service the name of the service that is depended on, or empty if only a user can meet it
    * @param reason the condition and its progress
    */
   public record Unmet(String service, Reason reason) {}
@@ -109,14 +111,19 @@ public record DependencyGate(List<Unmet> unmet) {
     if (bypassesGate(service, revision) || hasStartedTask(slots, equivalentRevisions)) {
       return OPEN;
     }
-    return new DependencyGate(
+    Stream<Unmet> inStack =
         revision.spec().dependencies().stream()
             .flatMap(dependency ->
                 describeIfRolledBack(state, dependency, revision.spec())
                     .or(() -> describeIfUnmet(state, service, dependency))
                     .stream()
-                    .map(reason -> new Unmet(dependency.service(), reason)))
-            .toList());
+                    .map(reason -> new Unmet(dependency.service(), reason)));
+    // The rollback of this stack must not depend on another one that might be broken.
+    Stream<Unmet> inOtherStacks =
+        StackDependency.of(revision.spec())
+            .filter(_ -> !ServiceRevision.Cause.isStackRollback(revision.cause()))
+            .flatMap(dependency -> StackCondition.unmet(state, revision.spec(), dependency));
+    return new DependencyGate(Stream.concat(inOtherStacks, inStack).distinct().toList());
   }
 
   /**
@@ -159,7 +166,7 @@ public record DependencyGate(List<Unmet> unmet) {
 
   private static boolean bypassesGate(Service service, ServiceRevision revision) {
     return !service.isOneOff()
-        && (revision.spec().dependencies().isEmpty() || hasRolloutStarted(service, revision));
+        && (!revision.spec().hasDependencies() || hasRolloutStarted(service, revision));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -39,13 +40,13 @@ public final class Dependents {
       // A slot that receives a new task is no longer abandoned, which can change the wait reason.
       case Change.Created(Task task) -> dependentsOf(task.service(), state);
       case Change.Deleted(Task task) -> dependentsOf(task.service(), state);
-      case Change.Created(Service service) -> dependentsOf(service, state);
+      case Change.Created(Service service) -> state.allDependents(service);
       case Change.Updated(Service before, Service after) when !before.equals(after) -> {
         List<Service> affected = new ArrayList<>();
         if (!after.isRemoving()) {
           affected.add(after);
         }
-        affected.addAll(dependentsOf(before, state));
+        affected.addAll(state.allDependents(before));
         yield affected;
       }
       // An apply can accept the spec of a rolled-back dependency without changing any service.
@@ -53,9 +54,15 @@ public final class Dependents {
           after.current().stream()
               .flatMap(applied -> applied.services().keySet().stream().sorted())
               .flatMap(name -> state.serviceByName(name).stream())
-              .filter(service -> service.update() != null && service.update().isRollback())
-              .flatMap(service -> dependentsOf(service, state).stream())
+              .filter(service ->
+                  service.wasRolledBack()
+                      || (service.update() != null && service.update().isRollback()))
+              .flatMap(service -> state.allDependents(service).stream())
               .toList();
+      case Change.Updated(GitSource before, GitSource after)
+          when !before.syncs().equals(after.syncs()) || !before.spec().equals(after.spec()) ->
+          withStackDependencies(state);
+      case Change.Deleted(GitSource _) -> withStackDependencies(state);
       case Change.Updated(Node before, Node after)
           when NodeEligibility.isAffectedBy(before, after) ->
           Stream.concat(state.tasksOnNode(after.id()).map(Task::service), globalServices(state))
@@ -66,6 +73,13 @@ public final class Dependents {
           globalServices(state).flatMap(service -> dependentsOf(service, state).stream()).toList();
       default -> List.of();
     };
+  }
+
+  private static List<Service> withStackDependencies(ClusterState state) {
+    return state
+        .activeServices()
+        .filter(it -> !state.spec(it.id()).orElseThrow().stackDependencies().isEmpty())
+        .toList();
   }
 
   /**
@@ -98,15 +112,6 @@ public final class Dependents {
 
   private static List<Service> dependentsOf(Id service, ClusterState state) {
     Optional<Service> found = state.service(service);
-    return found.isEmpty() ? List.of() : dependentsOf(found.get(), state);
-  }
-
-  /**
-   * Returns the services that depend on the given service. The fast path matters because most
-   * services have no dependents and tasks change often.
-   */
-  private static List<Service> dependentsOf(Service service, ClusterState state) {
-    String name = service.meta().name();
-    return state.hasDependents(name) ? state.dependents(name).toList() : List.of();
+    return found.isEmpty() ? List.of() : state.allDependents(found.get());
   }
 }

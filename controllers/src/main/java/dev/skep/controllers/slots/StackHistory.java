@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * @param revisions the stack revisions, oldest first; empty if the service has no stack
  */
-record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
+public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
 
   static StackHistory of(ClusterState state, ServiceSpec spec) {
     return new StackHistory(
@@ -37,6 +37,29 @@ record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
         && !hasConvergedWith(dependent)
         && revisions.stream()
             .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
+  }
+
+  /**
+   * Returns whether a rollback has left a service with another task template than the latest apply
+   * of its stack requested. The files of a service that follows its tag request no specific digest.
+   */
+  public static boolean isRolledBackFromFiles(ClusterState state, Service service) {
+    if (!service.wasRolledBack()) {
+      return false;
+    }
+    ServiceSpec restored = state.spec(service.id()).orElseThrow();
+    return state
+        .stackByName(Stack.nameIn(restored.labels()))
+        .flatMap(Stack::current)
+        .map(latest -> latest.services().get(restored.name()))
+        .flatMap(state::serviceRevision)
+        .map(requested ->
+            requested.spec().followsTag() || ServiceRevision.Cause.isImageUpdate(requested.cause())
+                ? requested.spec().withImageDigest(restored.image().digest())
+                : requested.spec())
+        .map(requested -> !requested.withForceUpdateOf(restored).hasSameTaskConfig(restored))
+        // A stack that the Docker API has deployed has no revisions.
+        .orElse(service.lastRolloutCause().filter(ServiceRevision.Cause::failure).isPresent());
   }
 
   /** Returns the revisions that include a service, and not an earlier one with the same name. */

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.StackExpiry;
 import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.Change;
@@ -37,10 +38,15 @@ public final class StackExpiryController implements Controller<Id, StackExpiryCo
    * A stack that expires.
    *
    * @param services the stack's services that are not being removed
+   * @param needed whether another stack depends on this one
    * @param observedSince the start of the leader's continuous observation
    */
   public record View(
-      Stack stack, StackExpiry expiry, List<Service> services, Instant observedSince) {}
+      Stack stack,
+      StackExpiry expiry,
+      List<Service> services,
+      boolean needed,
+      Instant observedSince) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -66,7 +72,19 @@ public final class StackExpiryController implements Controller<Id, StackExpiryCo
         .flatMap(stack ->
             Optional.ofNullable(stack.expiry())
                 .map(expiry ->
-                    new View(stack, expiry, servicesOf(state, stack), observations.since())));
+                    new View(
+                        stack,
+                        expiry,
+                        servicesOf(state, stack),
+                        isNeeded(state, stack),
+                        observations.since())));
+  }
+
+  private static boolean isNeeded(ClusterState state, Stack stack) {
+    return state
+        .activeSpecs()
+        .flatMap(StackDependency::of)
+        .anyMatch(it -> it.stack().equals(stack.meta().name()));
   }
 
   private static List<Service> servicesOf(ClusterState state, Stack stack) {
@@ -86,10 +104,12 @@ public final class StackExpiryController implements Controller<Id, StackExpiryCo
     }
     // A concurrent renewal changes the stack, and takes precedence.
     List<Precondition> preconditions = new ArrayList<>(List.of(Precondition.unchanged(stack)));
-    if (expiry.expiresAt().plus(MAX_UNOBSERVED).isBefore(view.observedSince())) {
-      String message =
-          "expires in %s, because its time ended while the cluster was unavailable or its clock jumped"
-              .formatted(expiry.ttlText());
+    if (view.needed() || expiry.expiresAt().plus(MAX_UNOBSERVED).isBefore(view.observedSince())) {
+      String cause =
+          view.needed()
+              ? "another stack depends on it"
+              : "its time ended while the cluster was unavailable or its clock jumped";
+      String message = "expires in %s, because %s".formatted(expiry.ttlText(), cause);
       return Plan.of(
           preconditions,
           List.of(

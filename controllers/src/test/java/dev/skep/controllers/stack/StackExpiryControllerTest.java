@@ -62,6 +62,17 @@ class StackExpiryControllerTest {
   }
 
   @Test
+  void stackThatAnotherOneNeedsIsRenewed() {
+    cluster.service("shop_web", 1, spec -> spec.withStackDependencies(List.of("pr/db")));
+    cluster.advanceTime(TTL);
+
+    cluster.reconcile(CONTROLLER, STACK);
+
+    assertThat(cluster.events()).singleElement().asString().contains("another stack depends on it");
+    assertThat(cluster.state().serviceByName("pr_db")).isPresent();
+  }
+
+  @Test
   void electionAtTheDeadlineDoesNotPostponeTheExpiry() {
     cluster.advanceTime(TTL.plusSeconds(20));
 

@@ -113,7 +113,9 @@ public final class ComposeLoader {
         warnAboutDroppedSettings("volumes", earlier, resolved.get(i));
         warnAboutDroppedSettings("networks", earlier, resolved.get(i));
       }
-      merged = new Merge(dialect).files(earlier, resolved.get(i));
+      merged =
+          new Merge(dialect)
+              .files(earlier, StackDependencySection.inherit(earlier, resolved.get(i)));
     }
     return Optional.of(merged);
   }

@@ -106,12 +106,13 @@ record IncludeResolver(Loader loader, IntSupplier envFileNumbers, Problems probl
   /** Combines the declarations of two files, and reports conflicting declarations as errors. */
   Mapping combine(Mapping first, Mapping second) {
     Mapping combined =
-        second.mapValues((name, value) ->
-            !name.startsWith("x-")
-                    && first.at(name) instanceof Mapping earlier
-                    && value instanceof Mapping later
-                ? combineSection(earlier, later)
-                : value);
+        StackDependencySection.inherit(first, second)
+            .mapValues((name, value) ->
+                !name.startsWith("x-")
+                        && first.at(name) instanceof Mapping earlier
+                        && value instanceof Mapping later
+                    ? combineSection(earlier, later)
+                    : value);
     LinkedHashMap<String, Entry> sections = new LinkedHashMap<>(first.entries());
     sections.putAll(combined.entries());
     return new Mapping(second.position(), sections);

@@ -117,7 +117,11 @@ public record PreStartJobs(Mapping file, Problems problems) {
     Mapping inherited =
         service.withoutMatching((key, _) ->
             NOT_INHERITED.contains(key)
-                || hasOwnImage && (key.equals("user") || key.equals("build")));
+                || hasOwnImage && (key.equals("user") || key.equals("build"))
+                // A step follows the service's tag if it shares it, and never follows another one.
+                || key.startsWith("pull_")
+                    && !Set.of("always", "missing", "if_not_present", "never", "build")
+                        .contains(service.text(key)));
     LinkedHashMap<String, Entry> entries = new LinkedHashMap<>(inherited.entries());
     entries.putAll(step.without("per_replica").entries());
     LinkedHashMap<String, Entry> variables =

@@ -190,6 +190,9 @@ record EngineConverter(Fields service) {
   }
 
   private PullPolicy pullPolicy() {
+    if (ImageUpdateConverter.isPeriodic(service.text("pull_policy"))) {
+      return PullPolicy.DEFAULT;
+    }
     return switch (service.text("pull_policy")) {
       case "" -> PullPolicy.DEFAULT;
       case "missing", "if_not_present" -> PullPolicy.MISSING;
@@ -206,9 +209,9 @@ record EngineConverter(Fields service) {
       default -> {
         service.reject(
             "pull_policy",
-            "'pull_policy' must be one of always, missing, never, not '"
+            "'pull_policy' must be one of always, missing, never, daily, weekly, every_DURATION, refresh, not '"
                 + service.text("pull_policy")
-                + "'; time-based pull policies are not supported");
+                + "'");
         yield PullPolicy.DEFAULT;
       }
     };

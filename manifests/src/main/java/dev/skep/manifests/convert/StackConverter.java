@@ -20,6 +20,7 @@ import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.Mapping;
+import dev.skep.manifests.composespec.StackDependencySection;
 import dev.skep.manifests.docker.DeclaredResource;
 import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.docker.StackRequests;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -88,11 +90,18 @@ public final class StackConverter {
     Fields definition = file.within("services");
     RouteConverter routes =
         new RouteConverter(namespace, file.within("secrets"), file.within("configs"));
-    List<ServiceSpec> services = new ArrayList<>();
+    Map<String, ServiceSpec> converted = new LinkedHashMap<>();
     requests
         .services()
-        .forEach(
-            (name, request) -> services.add(service(definition.within(name), request, routes)));
+        .forEach((name, request) ->
+            converted.put(name, service(definition.within(name), request, routes)));
+    List<ServiceSpec> services = new ArrayList<>(converted.values());
+    if (dialect.appliesAllKeys()) {
+      List<String> stacks =
+          StackDependencySection.read(file.mapping(), namespace.stack(), problems);
+      services = new ImageUpdateConverter(definition).applyTo(converted);
+      services.replaceAll(spec -> spec.withStackDependencies(stacks));
+    }
     return new DesiredStack(
         namespace.stack(),
         manifest,

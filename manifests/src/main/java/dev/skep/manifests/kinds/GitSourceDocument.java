@@ -4,6 +4,7 @@ import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.Quota;
+import dev.skep.api.model.StatusReporting;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.manifests.input.UnixPath;
@@ -13,9 +14,11 @@ import dev.skep.manifests.values.QuotaSyntax;
 import java.net.URL;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Reads GitSource documents. Referenced secrets are not checked until the source is polled. */
 record GitSourceDocument(Fields spec) {
@@ -79,7 +82,34 @@ record GitSourceDocument(Fields spec) {
         access(),
         credentials(defaults),
         spec.texts("allowedSigners"),
-        spec.text("webhookSecret"));
+        spec.text("webhookSecret"),
+        reportStatus(defaults));
+  }
+
+  private @Nullable StatusReporting reportStatus(GitSourceSpec source) {
+    if (spec.mapping().get("reportStatus").isEmpty()) {
+      return null;
+    }
+    Fields fields = spec.within("reportStatus");
+    if (fields.text("token", spec.within("credentials").text("token")).isEmpty()) {
+      spec.reject(
+          "reportStatus",
+          "'reportStatus' requires 'token', the name of a secret with an API token");
+    } else if (fields.text("apiUrl", source.url()).startsWith("http://")
+        && !(fields.text("token").isEmpty() && source.url().startsWith("http://"))) {
+      spec.problems()
+          .warning(
+              spec.at("reportStatus"), "the API token is sent unencrypted; use an https:// URL");
+    }
+    NotificationDocument.checkCa(fields);
+    String provider =
+        fields.text("provider", StatusReporting.Provider.guess(source.url()).wireName());
+    return new StatusReporting(
+        StatusReporting.Provider.valueOf(provider.toUpperCase(Locale.ROOT)),
+        fields.text("token"),
+        fields.text("apiUrl"),
+        fields.text("context"),
+        fields.text("ca"));
   }
 
   /** The errors do not quote the URL, because it may contain a token. */

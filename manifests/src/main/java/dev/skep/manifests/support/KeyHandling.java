@@ -89,9 +89,6 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
           rejected(
               SERVICE + "provider", "providers run only on the machine that runs docker compose"),
           rejected(
-              SERVICE + "pull_refresh_after",
-              "use 'pull_policy: always' or pin the image by digest"),
-          rejected(
               SERVICE + "use_api_socket",
               "bind-mount the Docker socket instead, and restrict the service to"
                   + " specific nodes"),

@@ -63,7 +63,7 @@ public final class SupportCheck {
         .ifPresent(entry ->
             problems.error(
                 entry.key(),
-                "'x-skep' is not supported at the top level of a file, except for 'env_file_format'"
+                "'x-skep' is not supported at the top level of a file, except for 'depends_on' and 'env_file_format'"
                     + " outside strict mode and 'relative_mounts' with 'skep apply'; set other keys on each service"));
     file.at("networks").fields().values().forEach(this::checkNetworkExtension);
     file.at("secrets").fields().values().forEach(this::checkTemplateDriver);

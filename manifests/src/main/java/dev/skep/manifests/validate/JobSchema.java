@@ -28,6 +28,7 @@ final class JobSchema {
       objectSchema()
           .with(text(Format.DURATION), "timeout")
           .with(integer(), "retries", "history")
+          .with(ServiceSchema.IMAGE_UPDATE, "image_update")
           .with(DeploySchema.withPlacementRules(DeploySchema.PLACEMENT), "placement")
           .with(DeploySchema.RESOURCES, "resources");
 

@@ -276,6 +276,16 @@ final class ServiceSchema {
           .with(text(Format.DURATION), "every", "max_pause", "max_age")
           .with(new EnumSchema(List.of("manual", "automatic")), "failover");
 
+  static final ValueSchema IMAGE_UPDATE =
+      objectSchema()
+          .with(new EnumSchema(List.of("update", "notify")), "mode")
+          .with(text(), "min_age")
+          .with(
+              objectSchema()
+                  .with(text(), "cron", "duration", "timezone")
+                  .requiring("cron", "duration"),
+              "window");
+
   /** The skep-specific settings of a service, under {@code x-skep}. */
   static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
@@ -286,6 +296,7 @@ final class ServiceSchema {
           .with(ROLLOUT, "rollout")
           .with(BACKUP, "backup")
           .with(STANDBY, "standby")
+          .with(IMAGE_UPDATE, "image_update")
           .with(
               objectSchema().with(integer(), "max_unavailable").with(text(), "group"), "disruption")
           .with(text(), "disconnect")

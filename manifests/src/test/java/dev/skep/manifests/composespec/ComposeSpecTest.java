@@ -508,7 +508,7 @@ class ComposeSpecTest {
       value = {
         "ipc: service:b | 4:10 'ipc' cannot refer to another container",
         "pid: private | 4:10 'pid' must be one of host, not 'private'",
-        "pull_policy: daily | 4:18 'pull_policy' must be one of always, missing, never",
+        "pull_policy: hourly | 4:18 'pull_policy' must be one of always, missing, never",
         "platform: linux | 4:15 'linux' is not a valid platform",
         "memswap_limit: 1g | 4:20 'memswap_limit' covers memory plus swap and requires",
         "devices: [sda] | 4:15 invalid device 'sda'",

@@ -167,6 +167,7 @@ final class Daemon implements AutoCloseable {
               new NodeCaptures(transfer),
               new RsyncStandbyCopies(transfer),
               new ImageConnector(this::layersOf, this::imagesOf, layers),
+              runtime.images().tags(),
               cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
               new NodeLoadSource(() -> daemonClient(vertx)),
               this::problems,

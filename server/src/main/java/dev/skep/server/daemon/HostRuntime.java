@@ -8,6 +8,7 @@ import dev.skep.agent.fencing.BootClock;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.SimulatedRuntime;
 import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.usage.CgroupUsageSource;
@@ -21,6 +22,7 @@ import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.net.dns.ResolvConf;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.leader.tag.RegistryClient;
 import dev.skep.server.metrics.AgentMetrics;
 import dev.skep.server.ops.images.DigestResolver;
 import dev.skep.server.ops.images.ImageLookup;
@@ -119,9 +121,7 @@ record HostRuntime(
     return new HostRuntime(
         probeRuntime(settings),
         agents,
-        new DigestResolver(
-            new DockerImageResolver(settings.engine(), DigestResolver.QUERY_TIMEOUT),
-            InstantSource.system()),
+        imageLookup(settings),
         Optional.of(EngineAddress.parse(settings.engine())),
         () -> Objects.requireNonNull(evictionPending.get()).getAsBoolean(),
         () -> Objects.requireNonNull(volumes.get()).get(),
@@ -176,6 +176,15 @@ record HostRuntime(
                 reportsAvailable);
     return new HostRuntime(
         runtime, agents, ImageLookup.none(), Optional.empty(), () -> false, List::of, _ -> {});
+  }
+
+  private static ImageLookup imageLookup(Settings settings) {
+    ImageResolver engine = new DockerImageResolver(settings.engine(), DigestResolver.QUERY_TIMEOUT);
+    InstantSource clock = InstantSource.system();
+    return new DigestResolver(
+        engine,
+        new RegistryClient(engine, settings.httpProxy(), Path.of("/etc/docker/certs.d"), clock),
+        clock);
   }
 
   private static Node.Description simulatedHost() {

@@ -74,7 +74,6 @@ public record HttpProxySettings(
 
   private static boolean matches(String entry, String host, int port) {
     Matcher withPort = WITH_PORT.matcher(entry);
-    Matcher cidr = CIDR.matcher(entry);
     Optional<InetAddress> address = literal(host);
     if (entry.equals("*")) {
       return true;
@@ -83,11 +82,16 @@ public record HttpProxySettings(
     } else if (address.isEmpty()) {
       return host.equals(entry) || host.endsWith(entry.replaceFirst("^(\\*?\\.)?", "."));
     }
+    return isInRange(address.get(), entry) || address.equals(literal(entry));
+  }
+
+  /** Returns whether a string is a CIDR range that contains an address. */
+  public static boolean isInRange(InetAddress address, String range) {
+    Matcher cidr = CIDR.matcher(range);
     return cidr.matches()
-        ? literal(cidr.group(1))
-            .filter(network -> contains(network, Integer.parseInt(cidr.group(2)), address.get()))
-            .isPresent()
-        : address.equals(literal(entry));
+        && literal(cidr.group(1))
+            .filter(network -> contains(network, Integer.parseInt(cidr.group(2)), address))
+            .isPresent();
   }
 
   private static boolean contains(InetAddress network, int prefixLength, InetAddress address) {

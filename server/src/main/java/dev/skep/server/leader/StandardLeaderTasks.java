@@ -29,6 +29,8 @@ import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.rollout.ErrorRateTask;
 import dev.skep.server.leader.rollout.RouteHealthTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.tag.ImageUpdateTask;
+import dev.skep.server.leader.tag.TagRegistry;
 import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -40,6 +42,7 @@ import dev.skep.server.leader.volume.VolumeCaptures;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.volume.VolumeTransfer;
+import dev.skep.server.leader.webhook.CommitStatusTask;
 import dev.skep.server.leader.webhook.HeartbeatTask;
 import dev.skep.server.leader.webhook.NotificationTask;
 import dev.skep.server.metrics.MetricGroup;
@@ -63,6 +66,7 @@ import java.util.random.RandomGenerator;
  * @param captures takes local copies of the volumes of any node
  * @param standbyCopies operates on the standby copies of any node
  * @param images connects a manager to the images of any node
+ * @param tags checks the image tags that services follow
  * @param gitSync applies the commits of Git sources
  * @param load measures the load of autoscaled services, and the error rates of updates and routes
  * @param problems provides the problems that cause alerts
@@ -78,6 +82,7 @@ public record StandardLeaderTasks(
     VolumeCaptures captures,
     StandbyCopies standbyCopies,
     ImageConnector images,
+    TagRegistry tags,
     SourceSynchronizer.Factory gitSync,
     LoadSource load,
     Supplier<ProblemSource> problems,
@@ -93,6 +98,7 @@ public record StandardLeaderTasks(
     RouteHealthTask routes = new RouteHealthTask(load::recentRequests, clock);
     NotificationTask notifications = new NotificationTask(vertx, httpProxy, clock);
     HeartbeatTask heartbeats = new HeartbeatTask(vertx, httpProxy, clock, System::nanoTime);
+    CommitStatusTask statuses = new CommitStatusTask(vertx, httpProxy, clock);
     VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer, standbyCopies);
     ImageReplicationTask replication = new ImageReplicationTask(images, clock);
     ImageTransferTask transfers = new ImageTransferTask(images, replication::requestCheck);
@@ -104,11 +110,13 @@ public record StandardLeaderTasks(
                 autoscaler,
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(node, volumes, httpProxy, clock, random),
+                statuses,
                 new DivergedCopyTask(standbyCopies, captures),
                 new ErrorRateTask(load::updates, clock),
                 new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),
                 heartbeats,
+                new ImageUpdateTask(tags, clock),
                 replication,
                 transfers,
                 notifications,
@@ -170,6 +178,7 @@ public record StandardLeaderTasks(
         runner.close();
         notifications.close();
         heartbeats.close();
+        statuses.close();
       }
     };
   }

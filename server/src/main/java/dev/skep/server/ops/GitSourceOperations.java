@@ -95,22 +95,27 @@ public final class GitSourceOperations {
     DesiredGitSource declared = manifest.state().all(DesiredGitSource.class).getFirst();
     GitSourceSpec spec = declared.spec();
     GitSourceSpec.Credentials credentials = spec.credentials();
-    if (!(spec.usesSsh() ? body.token() : body.sshKey()).isEmpty()) {
-      throw Rejection.invalid("a token requires an HTTPS URL, and an SSH key requires an SSH URL");
+    UnaryOperator<String> name =
+        purpose -> GitSourceView.CreateRequest.secretName(declared.name(), purpose);
+    String token = name.apply("token");
+    if (spec.usesSsh()
+        ? !body.token().isEmpty() && !spec.statusToken().equals(token)
+        : !body.sshKey().isEmpty()) {
+      throw Rejection.invalid(
+          "a token requires an HTTPS URL or --report-status, and an SSH key requires an SSH URL");
     }
-    String prefix = "git-" + declared.name() + "-";
     Map<String, String> secrets = new TreeMap<>();
     String deployKey = "";
     String hostKey = "";
     if (!body.token().isEmpty()) {
-      credentials = credentials.withToken(prefix + "token");
-      secrets.put(credentials.token(), body.token());
+      credentials = spec.usesSsh() ? credentials : credentials.withToken(token);
+      secrets.put(token, body.token());
     }
     if (spec.usesSsh() && credentials.sshKey().isEmpty()) {
       String key = body.sshKey().isEmpty() ? SshKeys.generate() : body.sshKey();
       String publicKey = SshKeys.publicKeyOf(key);
       deployKey = body.sshKey().isEmpty() ? publicKey : "";
-      credentials = credentials.withSshKey(prefix + "ssh-key");
+      credentials = credentials.withSshKey(name.apply("ssh-key"));
       secrets.put(credentials.sshKey(), key);
     }
     if (spec.usesSsh() && credentials.knownHosts().isEmpty()) {
@@ -120,7 +125,7 @@ public final class GitSourceOperations {
     }
     String webhookSecret = body.webhook() ? randomSecret() : "";
     if (body.webhook()) {
-      spec = spec.withWebhookSecret(prefix + "webhook");
+      spec = spec.withWebhookSecret(name.apply("webhook"));
       secrets.put(spec.webhookSecret(), webhookSecret);
     }
     ClusterState state =

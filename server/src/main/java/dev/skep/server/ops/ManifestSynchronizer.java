@@ -18,6 +18,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ManifestProblem;
@@ -103,7 +104,8 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       notApplied(
           new SyncAdmission(attempt, new GitCommit(attempt.commit(), "", "")),
           RolloutOutcome.REJECTED,
-          List.of(e.problem()));
+          List.of(e.problem()),
+          e.reason().wireName());
       return;
     }
     if (attempt.selfHeal() && !parsed.commit().id().equals(attempt.commit())) {
@@ -121,8 +123,22 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       notApplied(
           sync,
           raced ? RolloutOutcome.BLOCKED : RolloutOutcome.REJECTED,
-          problems(attempt.source(), OperationException.of(e)));
+          problems(attempt.source(), OperationException.of(e)),
+          cause(OperationException.of(e)));
     }
+  }
+
+  /** The errors themselves can quote a variable or a secret's file. */
+  private static String cause(OperationException failure) {
+    return Strings.camelCase(failure.reason().name())
+        + failure.problems().stream()
+            .min(Comparator.comparing(ManifestProblem::severity))
+            .filter(it -> !it.file().isEmpty())
+            .map(it ->
+                " in "
+                    + SourceManifests.relativize(it.file())
+                    + (it.line() > 0 ? ":" + it.line() : ""))
+            .orElse("");
   }
 
   private void apply(SyncAdmission sync, ReadResult manifests) throws InterruptedException {
@@ -151,7 +167,8 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       conflicts.addAll(handover.undecided(others.unreadable(handover), transferred));
     }
     if (!conflicts.isEmpty()) {
-      notApplied(sync, RolloutOutcome.BLOCKED, conflicts);
+      notApplied(
+          sync, RolloutOutcome.BLOCKED, conflicts, "another apply set owns one of its objects");
       return;
     }
     Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping =
@@ -203,13 +220,14 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     return cluster.digest(Bytes.utf8(text.toString()));
   }
 
-  private void notApplied(SyncAdmission sync, RolloutOutcome outcome, List<String> problems)
+  private void notApplied(
+      SyncAdmission sync, RolloutOutcome outcome, List<String> problems, String cause)
       throws InterruptedException {
     try {
       Futures.await(
           cluster.submit(
               GitSource.EVENT_SOURCE,
-              (state, request) -> sync.notApplied(state, request, outcome, problems)));
+              (state, request) -> sync.notApplied(state, request, outcome, problems, cause)));
     } catch (RejectedException _) {
       // The attempt is outdated, and whatever replaced it is recorded instead.
     }

@@ -31,6 +31,7 @@ public record Operations(
     VolumeOperations volumes,
     DrainOperations drains,
     ImageOperations images,
+    TagOperations tags,
     BackupOperations backups,
     ContainerOperations containers,
     UsageOperations usage,
@@ -75,6 +76,7 @@ public record Operations(
     LostImageChecker lostImages = new LostImageChecker(endpoints.images(), clock);
     RollbackImageCheck rollbackImages = new RollbackImageCheck(endpoints.images());
     ImageOperations.Limits imageLimits = new ImageOperations.Limits();
+    TagOperations.Checks tagChecks = new TagOperations.Checks(images.tags(), clock);
     NotificationTester tester = new NotificationTester(vertx, endpoints.httpProxy(), clock);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
@@ -92,6 +94,7 @@ public record Operations(
           volumes,
           new DrainOperations(authorizer, volumes, transfer),
           new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),
+          new TagOperations(authorizer, tagChecks),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage, endpoints.images().local(), clock),

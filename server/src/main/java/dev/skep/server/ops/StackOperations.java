@@ -89,9 +89,10 @@ public final class StackOperations {
    *
    * @param purge whether to prevent the stack from being restored and to delete its archived logs,
    *     even if it was removed earlier
+   * @param force whether to remove it even if another stack depends on it
    */
-  public CompletionStage<ChangeReport> remove(String stack, boolean purge) {
-    ChangeRequest change = authorizer.changeStack(stack);
+  public CompletionStage<ChangeReport> remove(String stack, boolean purge, boolean force) {
+    ChangeRequest change = authorizer.changeStack(stack).withForce(force);
     if (!purge) {
       return change.commit(
           removal((state, request) -> StackAdmission.remove(state, request, stack)));

@@ -70,6 +70,11 @@ final class ServiceRoutes {
                     .rollback(context.ref(), context.force(), context.ignoreBudget())),
         new Command(
             POST,
+            "/services/{ref}/update-image",
+            context -> context.ops().tags().update(context.ref(), context.ignoreBudget())),
+        new Read("/outdated-images", (state, context) -> context.ops().tags().outdated(state)),
+        new Command(
+            POST,
             "/services/{ref}/promote",
             context -> context.ops().services().promote(context.ref())),
         new Command(

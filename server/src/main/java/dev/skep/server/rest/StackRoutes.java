@@ -54,7 +54,11 @@ final class StackRoutes {
         new Command(
             DELETE,
             "/stacks/{name}",
-            context -> context.ops().stacks().remove(context.name(), context.isSet("purge"))),
+            context ->
+                context
+                    .ops()
+                    .stacks()
+                    .remove(context.name(), context.isSet("purge"), context.force())),
         new Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(context.health(state), stack(state, context))),

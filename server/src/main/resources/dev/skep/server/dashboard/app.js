@@ -5,6 +5,7 @@ import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
 import { FloatingAddressesView, FloatingAddressView } from './floating-addresses.js';
 import { GitSourcesView, GitSourceView } from './git-source.js';
+import { OutdatedImagesView } from './images.js';
 import { NodeView } from './node.js';
 import { RoutesView, RouteView } from './routes.js';
 import { Sidebar } from './sidebar.js';
@@ -27,6 +28,7 @@ const VIEWS = {
   '': ClusterView,
   stacks: StacksView,
   services: ServicesView,
+  images: OutdatedImagesView,
   routes: RoutesView,
   route: RouteView,
   floatingaddresses: FloatingAddressesView,

@@ -25,6 +25,7 @@ export function Configuration({ service }) {
       <${Group} title="Restart policy" entries=${restartPolicy(task.RestartPolicy)} />
       ${spec.UpdateConfig && html`<${Group} title="Update policy" entries=${updatePolicy(spec.UpdateConfig)} />`}
       ${spec.RollbackConfig && html`<${Group} title="Rollback policy" entries=${updatePolicy(spec.RollbackConfig)} />`}
+      ${value.imageUpdates && html`<${Group} title="Image updates" entries=${[['Policy', value.imageUpdates]]} />`}
       ${value.budget && html`<${Group} title="Disruption budget" entries=${[['Max unavailable', value.budget.maxUnavailable], ['Group', value.budget.group]]} />`}
     </div>
     <details><summary>Full service spec</summary><${Outline} value=${spec} /></details>

@@ -75,6 +75,7 @@ function Details({ feed, source, reload }) {
       ${isAdmin(feed.identity) && html`<${Actions} source=${source} reload=${reload} />`}
     </div>
     <${HealthNotice} health=${source.health} />
+    ${source.health.warnings?.map((text) => html`<p class="warning">${text}</p>`)}
     <${Properties} entries=${[
       ['Repository', html`<code>${spec.url}</code>`],
       ['Follows', refText(spec)],
@@ -84,6 +85,7 @@ function Details({ feed, source, reload }) {
       ['Prune', spec.prune ? 'on' : 'off'],
       ['Self-heal', spec.selfHeal ? 'on' : 'off'],
       ['Apply set', spec.set],
+      ['Commit statuses', spec.reportStatus?.provider],
       ['Quota', source.quota && formatQuota(source.quota)],
     ]} />
     ${source.drift.length > 0 && html`<${Drift} drift=${source.drift} />`}

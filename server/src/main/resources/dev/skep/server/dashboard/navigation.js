@@ -6,7 +6,7 @@ import { html } from './preact.js';
 /** The pages of each group, as pairs of a view and a title. A group opens on its first page. */
 const GROUPS = {
   Overview: [['', 'Overview']],
-  Workloads: [['stacks', 'Stacks'], ['services', 'Services'], ['secrets', 'Secrets'], ['configs', 'Configs'], ['gitsources', 'Git'], ['apply', 'Apply']],
+  Workloads: [['stacks', 'Stacks'], ['services', 'Services'], ['images', 'Outdated images'], ['secrets', 'Secrets'], ['configs', 'Configs'], ['gitsources', 'Git'], ['apply', 'Apply']],
   Network: [['routes', 'Routes'], ['floatingaddresses', 'Floating addresses'], ['networks', 'Networks']],
   Storage: [['volumes', 'Volumes'], ['backups', 'Backups']],
   Cluster: [['nodes', 'Nodes'], ['events', 'Events'], ['tokens', 'Tokens'], ['audit', 'Audit log']],

@@ -131,6 +131,7 @@ class DeployerLimitsTest {
           bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver_opts: {type: none, o: bind, device: /}}}
           bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver_opts: {type: ext4, device: /dev/sda1}}}
           bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver: local-persist}}
+          external-networks | `` | x-skep: {depends_on: [billing/web]}
           privileged | privileged: true | ``
           privileged | volumes: ['vol:/v'] | volumes: {vol: {labels: {dev.skep.volume-copy: a}}}
           privileged | pre_start: [{command: sh, privileged: true}] | ``

@@ -693,7 +693,8 @@ class DashboardIT {
             List.of(),
             List.of(),
             List.of(),
-            Duration.ZERO);
+            Duration.ZERO,
+            "");
     GitSync rejected =
         converged
             .withNumber(2)
@@ -860,6 +861,7 @@ class DashboardIT {
         "stack/shop",
         "node/node-1",
         "gitsources",
+        "images",
         "events",
         "apply/shop"
       })

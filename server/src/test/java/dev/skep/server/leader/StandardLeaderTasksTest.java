@@ -10,6 +10,7 @@ import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.alert.EmptyProblemSource;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.server.leader.tag.TagRegistry;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
@@ -53,6 +54,7 @@ class StandardLeaderTasksTest {
             new FakeVolumeCaptures(_ -> fail(UNUSED)),
             new FakeStandbyCopies(_ -> fail(UNUSED)),
             new ImageConnector(_ -> fail(UNUSED), _ -> fail(UNUSED), Optional.empty()),
+            TagRegistry.NONE,
             _ -> fail(UNUSED),
             new NodeLoadSource(() -> fail(UNUSED)),
             EmptyProblemSource::new,

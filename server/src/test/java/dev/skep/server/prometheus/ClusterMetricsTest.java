@@ -76,7 +76,8 @@ class ClusterMetricsTest {
             List.of(),
             List.of(),
             List.of(),
-            Duration.ZERO);
+            Duration.ZERO,
+            "");
     GitSource source =
         GitSource.of(
                 Metadata.of(Samples.id("prod"), "prod", Map.of()),

@@ -392,6 +392,27 @@ class CliGitTest {
   }
 
   @Test
+  void stackWaitsUntilTheSourceOfItsDependencyHasAppliedTheCommit() {
+    String dependent = "x-skep: {depends_on: [data]}\n" + STACK;
+    repository.write("apps/shop/compose.yml", dependent.formatted("shop:1"));
+    push("infra/data", "db:1");
+    follow("infra", "--path=infra", "--interval=1h");
+    follow("apps", "--path=apps", "--interval=1s");
+
+    repository.write("apps/shop/compose.yml", dependent.formatted("shop:2"));
+    String commit = push("infra/data", "db:2");
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(() ->
+            assertThat(cli.runOk("describe", "service", "shop_web"))
+                .contains(
+                    "waiting for Git source infra to apply commit " + commit.substring(0, 7)));
+
+    cli.runOk("git", "sync", "infra");
+    assertThat(waitFor("apps", commit).code()).isZero();
+  }
+
+  @Test
   void driftNamesTheFieldAndAuthorAndIsRevertedBySelfHeal() throws IOException {
     push("shop", "web:1");
     follow("prod");

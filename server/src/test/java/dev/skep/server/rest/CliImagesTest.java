@@ -27,7 +27,7 @@ class CliImagesTest {
 
   @TempDir private Path directory;
   private final FakeImageResolver host = new FakeImageResolver();
-  private final DigestResolver resolver = new DigestResolver(host, () -> Instant.EPOCH);
+  private final DigestResolver resolver = new DigestResolver(host, host, () -> Instant.EPOCH);
   private CliFixture cli;
 
   @BeforeEach

@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.server.leader.tag.TagRegistry;
 import dev.skep.server.ops.images.DigestResolver;
 import dev.skep.server.ops.images.FakeImageResolver;
 import java.io.IOException;
@@ -52,7 +53,8 @@ class CliRegistriesTest {
   void storesCredentialsThatCannotBeVerifiedOnlyWithForce() throws IOException {
     FakeImageResolver registry = new FakeImageResolver();
     Path other = Files.createDirectory(directory.resolve("verified"));
-    try (DigestResolver images = new DigestResolver(registry, InstantSource.system());
+    try (DigestResolver images =
+            new DigestResolver(registry, TagRegistry.NONE, InstantSource.system());
         CliFixture verified = new CliFixture(other, images)) {
       // ann:wrong
       verified.write("config.json", "{\"auths\": {\"reg:5000\": {\"auth\": \"YW5uOndyb25n\"}}}");

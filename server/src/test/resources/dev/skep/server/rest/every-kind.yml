@@ -154,6 +154,7 @@ spec:
   credentials: {username: bot, token: text, ca: "@CA@"}
   allowedSigners: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ops]
   webhookSecret: binary
+  reportStatus: {provider: gitlab, token: text, apiUrl: "https://127.0.0.1:1/api/v4", context: prod, ca: "@CA@"}
 ---
 apiVersion: skep.dev/v1
 kind: GitSource

@@ -59,6 +59,8 @@ services:
 
   no-entrypoint:
     image: ${IMAGES}/entrypoint:1
+    pull_policy: refresh
+    pull_refresh_after: 1d
     entrypoint: []
     command: [skep-pause]
     healthcheck: {disable: true}

@@ -3,17 +3,23 @@ package dev.skep.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.gitsync.GitSourceAdmission;
+import dev.skep.admission.gitsync.StatusAdmission;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.model.CommitStatus;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StatusReporting;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.gitsync.StatusPlanner;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -40,7 +46,9 @@ class GitSyncSimulationTest implements FeatureSimulation {
       GitSourceSpec.of("https://git.example/prod.git", SimGitSyncTask.SOURCE)
           .withInterval(Duration.ofSeconds(5))
           .withTimeout(Duration.ofMinutes(1))
-          .withSelfHeal(true);
+          .withSelfHeal(true)
+          .withReportStatus(
+              new StatusReporting(StatusReporting.Provider.GITEA, "token", "", "", ""));
 
   @Test
   void commitsAreAppliedOnceAndInOrderDespiteFaults() {
@@ -60,6 +68,9 @@ class GitSyncSimulationTest implements FeatureSimulation {
     private final SimRepository repository;
     private final GitSyncInvariant invariant;
 
+    /** The last status that the Git server has received for each commit. */
+    private final Map<String, RolloutOutcome> statuses = new HashMap<>();
+
     /** Whether the clients crash while a task of the web service is being replaced. */
     private boolean clientsNeedWeb;
 
@@ -77,6 +88,8 @@ class GitSyncSimulationTest implements FeatureSimulation {
           "add the source",
           (state, request) -> GitSourceAdmission.create(state, request, desired, Map.of()));
       world.onEachTerm(leader -> new SimGitSyncTask(world, leader, repository).step());
+      world.onEachTerm(leader ->
+          report(leader, leader.store().leadership().view().term(), StatusPlanner.INITIAL));
       act();
       runClients();
       world.runFor(FAULT_PHASE_DURATION);
@@ -89,9 +102,34 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
       breakClient();
       retryPausedUpdate();
+      assertThat(statuses).doesNotContainValue(RolloutOutcome.PROGRESSING);
       long commits = world.commits();
       world.runFor(STEADY_STATE_DURATION);
       assertThat(world.commits()).as("commits while nothing changes").isEqualTo(commits);
+    }
+
+    /** Sends the statuses to a server that is often down, while the term lasts. */
+    private void report(SimManager leader, long term, StatusPlanner planner) {
+      ClusterState state = world.consensus().state();
+      Instant now = leader.clock().instant();
+      StatusPlanner next = planner;
+      for (GitSource source : state.gitSources().filter(_ -> state.term() == term).toList()) {
+        CommitStatus status =
+            planner.next(source).filter(it -> !planner.dueAt(it).isAfter(now)).orElse(null);
+        if (status != null && !world.isFaultFree() && world.failureRandom().withProbability(0.3)) {
+          next = planner.afterFailure(source, status, false, now);
+        } else if (status != null) {
+          statuses.put(status.commit(), status.outcome());
+          next = planner.afterSuccess(status);
+          world.submit(
+              "record the status",
+              (latest, request) -> StatusAdmission.reported(latest, request, source, status, ""));
+        }
+      }
+      StatusPlanner after = next;
+      if (state.term() <= term) {
+        leader.store().process().schedule(1_000, () -> report(leader, term, after));
+      }
     }
 
     private void breakClient() {
@@ -170,6 +208,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
       assertThat(sync.commit().id()).isEqualTo(repository.head().id());
       assertThat(sync.generation()).isEqualTo(source().generation());
       assertThat(source().error()).isNull();
+      assertThat(statuses).containsEntry(sync.commit().id(), sync.outcome());
       return sync;
     }
 

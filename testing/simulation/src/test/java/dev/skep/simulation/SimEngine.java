@@ -448,7 +448,8 @@ final class SimEngine {
     boolean fails =
         world.failureRandom().withProbability(world.faultSettings().startFailureRate)
             || image.equals(world.faultSettings().brokenImage)
-            || image.equals(SimRepository.CRASHING_IMAGE);
+            || image.equals(SimRepository.CRASHING_IMAGE)
+            || ImageUpdateSimulationTest.isBad(image);
     schedule(
         world.latencyRandom().between(5, MAX_START_TIME),
         () -> {

@@ -124,7 +124,11 @@ final class SimGitSyncTask {
             manifests = admit(state, request, content, attempt.isRequested());
           } catch (RejectedException e) {
             return sync.notApplied(
-                state, request, RolloutOutcome.REJECTED, List.of(String.valueOf(e.getMessage())));
+                state,
+                request,
+                RolloutOutcome.REJECTED,
+                List.of(String.valueOf(e.getMessage())),
+                "Invalid");
           }
           return sync.applied(state, request, manifests, content.digest(), List.of());
         },

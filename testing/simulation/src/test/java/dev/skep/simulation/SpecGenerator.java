@@ -258,6 +258,8 @@ final class SpecGenerator {
         null,
         null,
         null,
+        null,
+        List.of(),
         null);
   }
 

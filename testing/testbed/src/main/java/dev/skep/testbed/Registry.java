@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * An image registry on a dedicated test bed host. It serves plain HTTP, so every Docker Engine in
@@ -71,13 +72,21 @@ public final class Registry {
     return host.address() + ":" + PRIVATE_PORT;
   }
 
+  /** Returns the lines of the public registry's access log, in the combined log format. */
+  public List<String> requests() {
+    return TestBedDirectory.read(host.process(PROCESS).orElseThrow().log())
+        .orElse("")
+        .lines()
+        .toList();
+  }
+
   private void start(String name, int port, String authConfig) {
     Path config = host.directory().resolve(name + ".yml");
     TestBedDirectory.write(
         config,
         """
         version: 0.1
-        log: {level: warn, accesslog: {disabled: true}}
+        log: {level: warn}
         storage:
           filesystem: {rootdirectory: %s}
           delete: {enabled: true}

@@ -12,6 +12,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
@@ -31,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param names the resource IDs, by kind and unique name
  * @param tasks the task indexes
  * @param revisions the service revision IDs, by service ID
- * @param dependents the IDs of the revisions that depend on a service, by that service's name
+ * @param dependents the IDs of the revisions that depend on a service or a stack, by that service's
+ *     name or the {@link #stackKey}
  * @param routes the routes of the services that are not being removed, by host
  * @param standbys the IDs of the active services that ask for a standby, and of the volumes that
  *     have a standby or whose switchover has been given up, by kind
@@ -280,7 +282,14 @@ public record Indexes(
   }
 
   private static Stream<String> dependencies(ServiceRevision revision) {
-    return revision.spec().dependencies().stream().map(ServiceSpec.Dependency::service);
+    return Stream.concat(
+        revision.spec().dependencies().stream().map(ServiceSpec.Dependency::service),
+        StackDependency.of(revision.spec()).map(it -> stackKey(it.stack())).distinct());
+  }
+
+  /** Returns the key of a stack in {@link #dependents}. No service has such a name. */
+  public static String stackKey(String stack) {
+    return stack + "/";
   }
 
   public Optional<Id> idByName(Kind kind, String name) {

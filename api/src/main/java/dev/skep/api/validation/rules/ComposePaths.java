@@ -69,6 +69,8 @@ public final class ComposePaths {
           Map.entry(CONTAINER + "log", "logging"),
           Map.entry(CONTAINER + "log.name", "logging.driver"),
           Map.entry("dependencies", "depends_on"),
+          Map.entry("stackDependencies", "x-skep.depends_on"),
+          Map.entry("imageUpdate", "x-skep.image_update"),
           Map.entry("routes", "x-skep.routes"),
           Map.entry("job", "triggers.schedule"),
           Map.entry("job.manual", "triggers.manual"),

@@ -28,6 +28,8 @@ public final class ComposeValues {
           "every",
           "maxPause",
           "maxAge",
+          "minAge",
+          "duration",
           "lease");
   private static final Set<String> ENUM_COMPONENTS =
       Set.of(

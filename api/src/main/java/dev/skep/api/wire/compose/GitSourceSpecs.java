@@ -3,12 +3,14 @@ package dev.skep.api.wire.compose;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.Quota;
+import dev.skep.api.model.StatusReporting;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Converts the spec of a Git source to the {@code spec} of its manifest. */
 public final class GitSourceSpecs {
@@ -40,7 +42,20 @@ public final class GitSourceSpecs {
         .putIfNotEmpty("credentials", RecordMapper.writeSparse(spec.credentials()))
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(spec.allowedSigners()))
         .putIfNotEmpty("webhookSecret", Tree.of(spec.webhookSecret()))
+        .putIfNotEmpty("reportStatus", reportStatus(spec.reportStatus()))
         .build();
+  }
+
+  private static Tree reportStatus(@Nullable StatusReporting settings) {
+    return settings == null
+        ? Tree.of("")
+        : new JsonObjectBuilder()
+            .put("provider", Tree.of(settings.provider().wireName()))
+            .putIfNotEmpty("token", Tree.of(settings.token()))
+            .putIfNotEmpty("apiUrl", Tree.of(settings.apiUrl()))
+            .putIfNotEmpty("context", Tree.of(settings.context()))
+            .putIfNotEmpty("ca", Tree.of(settings.ca()))
+            .build();
   }
 
   private static Tree quota(Quota quota) {

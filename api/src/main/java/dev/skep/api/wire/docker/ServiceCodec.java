@@ -94,7 +94,13 @@ public final class ServiceCodec {
                 .withBackup(current.backup())
                 .withStandby(current.standby())
                 .withRollout(current.rollout())
-                .withDisruption(current.disruption()));
+                .withDisruption(current.disruption())
+                .withStackDependencies(current.stackDependencies())
+                .withUpdate(
+                    current.imageUpdate() == null
+                        ? DEFAULTS.update()
+                        : current.imageUpdate().withDefaultAction(DEFAULTS.update()))
+                .withImageUpdate(current.imageUpdate()));
     // Clients that edit the spec that they have read, such as 'docker service scale', send back its
     // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
     if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
@@ -146,7 +152,9 @@ public final class ServiceCodec {
         value.backup(),
         value.standby(),
         value.rollout(),
-        value.disruption());
+        value.disruption(),
+        value.stackDependencies(),
+        value.imageUpdate());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

@@ -91,7 +91,8 @@ public record GitSourceView(
    * A request to create a source together with its secrets.
    *
    * @param manifest a {@code GitSource} manifest in YAML or JSON
-   * @param token the HTTP password or access token to store, or empty
+   * @param token the HTTP password or access token to store, or empty. An SSH source can use one
+   *     only to report statuses.
    * @param sshKey the SSH private key to store; if it is empty and an SSH source names no key, a
    *     deploy key is generated
    * @param webhook whether to generate a webhook secret
@@ -101,6 +102,15 @@ public record GitSourceView(
       manifest = Immutable.string(manifest);
       token = Immutable.string(token);
       sshKey = Immutable.string(sshKey);
+    }
+
+    /**
+     * Returns the name of a secret that is created with a source.
+     *
+     * @param purpose {@code token}, {@code ssh-key} or {@code webhook}
+     */
+    public static String secretName(String source, String purpose) {
+      return "git-" + source + "-" + purpose;
     }
 
     /** Returns a string representation that omits the credentials. */

@@ -96,14 +96,19 @@ public record ServiceView(
    *     allocated
    * @param routes the service's HTTP routes and their status
    * @param budget the service's disruption budget, or null if it has none
+   * @param imageUpdates describes how the service follows its tag, or is null if it does not
+   * @param stackDependencies the items of its stack's {@code x-skep.depends_on}
    */
   public record Detail(
       ServiceView service,
       Tree swarm,
       List<VirtualAddress> addresses,
       List<RouteView> routes,
-      @Nullable Budget budget) {
+      @Nullable Budget budget,
+      @Nullable String imageUpdates,
+      List<String> stackDependencies) {
     public Detail {
+      stackDependencies = Immutable.list(stackDependencies);
       addresses = Immutable.list(addresses);
       routes = Immutable.list(routes);
     }

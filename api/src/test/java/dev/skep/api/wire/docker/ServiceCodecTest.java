@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineOptions;
+import dev.skep.api.model.ImageUpdateSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Specimens;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.state.Samples;
@@ -19,9 +21,11 @@ import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,8 +73,25 @@ class ServiceCodecTest {
             .withStandby(null)
             .withRollout(null)
             .withDisruption(null)
+            .withStackDependencies(List.of())
+            .withImageUpdate(null)
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
+  }
+
+  @Test
+  void serviceThatFollowsItsTagRollsBackUnlessTheRequestHasAnotherAction() {
+    ServiceSpec current =
+        Samples.spec("web", 1).withImageUpdate(ImageUpdateSpec.every(Duration.ofDays(1)));
+
+    assertThat(
+            Stream.of(
+                "{}",
+                "{\"UpdateConfig\": {\"FailureAction\": \"\"}}",
+                "{\"UpdateConfig\": {\"FailureAction\": \"pause\"}}"))
+        .map(text ->
+            ServiceCodec.read(json(text), current, InvalidFieldListener.THROW).update().onFailure())
+        .containsExactly(FailureAction.ROLLBACK, FailureAction.ROLLBACK, FailureAction.PAUSE);
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.skep.cli.command.git;
 
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.StatusReporting;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
@@ -155,6 +156,26 @@ final class GitAddCommand extends ClientCommand {
   @Option(names = "--webhook", description = "Generate a secret for push webhooks")
   private boolean webhook;
 
+  @Option(
+      names = "--report-status",
+      description =
+          "Report the outcome of each commit to the server, with the token of --token-file")
+  private boolean reportStatus;
+
+  @Option(
+      names = "--provider",
+      paramLabel = "NAME",
+      description =
+          "Kind of server for --report-status: github, gitlab or gitea (default: from the host name)")
+  private String provider = "";
+
+  @Option(
+      names = "--api-url",
+      paramLabel = "URL",
+      description =
+          "URL of the server's API for --report-status (default: from the repository's URL)")
+  private String apiUrl = "";
+
   @Mixin private GitCommands.SyncOptions options = new GitCommands.SyncOptions();
 
   @Override
@@ -193,10 +214,13 @@ final class GitAddCommand extends ClientCommand {
             .putIfNotEmpty("tag", Tree.of(tag))
             .putIfNotEmpty("commit", Tree.of(commit))
             .build();
+    String authorities = read("--ca", ca);
+    // Over SSH, only the API can use the certificates.
+    boolean onlyApi = reportStatus && GitSourceSpec.of(url, name).usesSsh();
     Tree credentials =
         RecordMapper.writeSparse(
             new GitSourceSpec.Credentials(
-                username, "", read("--ca", ca), "", read("--known-hosts", knownHosts)));
+                username, "", onlyApi ? "" : authorities, "", read("--known-hosts", knownHosts)));
     List<String> signers =
         read("--allowed-signers", allowedSigners)
             .lines()
@@ -222,8 +246,29 @@ final class GitAddCommand extends ClientCommand {
         .putIfNotEmpty("quota", Tree.ofStringMap(KeyValues.parse(quota)))
         .putIfNotEmpty("credentials", credentials)
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(signers))
+        .putIfNotEmpty("reportStatus", reportStatus(onlyApi ? authorities : ""))
         .build()
         .fields();
+  }
+
+  private Tree reportStatus(String authorities) {
+    if (!reportStatus) {
+      if (!provider.isEmpty() || !apiUrl.isEmpty()) {
+        throw CliException.usage("--provider and --api-url require --report-status");
+      }
+      return Tree.of("");
+    } else if (tokenFile.isEmpty()) {
+      throw CliException.usage(
+          "--report-status requires --token-file with a token that may write commit statuses");
+    }
+    return new JsonObjectBuilder()
+        .put(
+            "provider",
+            Tree.of(provider.isEmpty() ? StatusReporting.Provider.guess(url).wireName() : provider))
+        .put("token", Tree.of(GitSourceView.CreateRequest.secretName(name, "token")))
+        .putIfNotEmpty("apiUrl", Tree.of(apiUrl))
+        .putIfNotEmpty("ca", Tree.of(authorities))
+        .build();
   }
 
   private String read(String option, String file) {

@@ -116,6 +116,7 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
             .clusterClient()
             .get(Listing.GIT_SOURCES.path(name) + "?fresh=true", GitSourceView.class);
     Optional<GitSourceView.Sync> sync = selector.apply(source);
+    source.health().warnings().forEach(this::warnOnce);
     if (source.health().is(HealthReason.REQUESTS_FAILING)
         && sync.equals(source.syncs().stream().findFirst())) {
       throw new CliException(ExitCode.NOT_CONVERGED, source.health().message() + retryHint());
@@ -143,7 +144,7 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
     if (outcome == RolloutOutcome.CONVERGED) {
       printOnce(summary);
       if (!sync.message().isEmpty()) {
-        command.invocation().printNotice("warning: " + sync.message());
+        warnOnce(sync.message());
       }
     } else if (outcome != RolloutOutcome.PROGRESSING) {
       throw new CliException(
@@ -159,6 +160,12 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
   private String retryHint() {
     return "\nGit source %1$s will try the next commit. Push a fix, or run 'skep git sync %1$s' if the cause was outside the repository."
         .formatted(name);
+  }
+
+  private void warnOnce(String text) {
+    if (printed.add(text)) {
+      command.invocation().printNotice("warning: " + text);
+    }
   }
 
   private void printOnce(String text) {

@@ -6,24 +6,30 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.Subcommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.text.ObjectTables;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements the {@code skep image} commands. */
-@Command(
-    name = "image",
-    description = "Manage the images that the cluster stores without a registry")
+@Command(name = "image", description = "Update the images of services, and manage pushed images")
 public final class ImageCommands extends CommandGroup {
-  public ImageCommands() {
+  /**
+   * @param others adds the commands of the packages that depend on this one
+   */
+  public ImageCommands(Consumer<Map<String, Supplier<Subcommand>>> others) {
     commands.put("push", Push::new);
     commands.put("ls", Ls::new);
     commands.put("rm", Rm::new);
+    others.accept(commands);
   }
 
   @Command(

@@ -17,6 +17,7 @@ import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.NotificationView;
+import dev.skep.api.wire.rest.OutdatedImageView;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.RegistryView;
@@ -222,6 +223,14 @@ public record Listing<T extends Record>(
           ObjectTables::images,
           StoredImageView::name,
           StoredImageView::name);
+
+  public static final Listing<OutdatedImageView> OUTDATED_IMAGES =
+      ofTable(
+          "outdated-image",
+          OutdatedImageView.class,
+          (images, wide, now) -> ObjectTables.outdatedImages(images),
+          OutdatedImageView::service,
+          OutdatedImageView::service);
 
   public static final Listing<TokenView> TOKENS =
       ofTable(

@@ -59,6 +59,7 @@ public final class DeleteCommand extends ClientCommand {
               + " of a stack");
     }
     List<String> names = stacks.isEmpty() ? List.of(manifest.stackName(invocation())) : stacks;
-    return forEachArgument(names, stack -> StackCommands.remove(this, prompt, stack, false));
+    return forEachArgument(
+        names, stack -> StackCommands.remove(this, prompt, stack, false, force.isSet()));
   }
 }

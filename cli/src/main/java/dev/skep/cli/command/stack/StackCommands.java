@@ -8,6 +8,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.RemovalPrompt;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
@@ -41,12 +42,17 @@ public final class StackCommands extends CommandGroup {
    *
    * @param purge whether to prevent the stack from being restored
    */
-  static void remove(ClientCommand command, RemovalPrompt prompt, String stack, boolean purge) {
+  static void remove(
+      ClientCommand command, RemovalPrompt prompt, String stack, boolean purge, boolean force) {
     prompt.confirmStack(command, "stack " + stack, () -> stack);
     try {
       ChangeReport changes =
           RecordMapper.read(
-              command.daemon().delete(DaemonClient.stackPath(stack) + (purge ? "?purge=true" : "")),
+              command
+                  .daemon()
+                  .delete(
+                      ForceOption.addTo(
+                          DaemonClient.stackPath(stack) + (purge ? "?purge=true" : ""), force)),
               ChangeReport.class);
       ProblemFormatter.printWarnings(changes, command.invocation().err());
       command.print(ChangeFormatter.format(changes, false));
@@ -137,6 +143,9 @@ public final class StackCommands extends CommandGroup {
             "Keep no copy of the stack, its secrets, or its logs, or delete those of a removed stack")
     private boolean purge;
 
+    @Option(names = "--force", description = "Remove a stack even if other stacks depend on it")
+    private boolean force;
+
     @Mixin private RemovalPrompt prompt = new RemovalPrompt();
 
     @Parameters(paramLabel = "STACK", arity = "1..*", description = "Stack name")
@@ -144,7 +153,7 @@ public final class StackCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      return forEachArgument(stacks, stack -> remove(this, prompt, stack, purge));
+      return forEachArgument(stacks, stack -> remove(this, prompt, stack, purge, force));
     }
   }
 }

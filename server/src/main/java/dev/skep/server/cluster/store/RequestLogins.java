@@ -106,7 +106,6 @@ public final class RequestLogins {
   public Function<ImageName, List<RegistryCredentials>> withClusterFallback(
       ClusterAccess cluster, Access access) {
     ClusterState state = cluster.store().state();
-    List<RegistryLogin> clusterLogins = state.cluster().map(Cluster::logins).orElse(List.of());
     List<RegistryLogin> serviceLogins =
         state
             .services()
@@ -120,13 +119,25 @@ public final class RequestLogins {
         Stream.concat(
                 Stream.ofNullable(credentials.get(image.registry()))
                     .map(header -> new RegistryCredentials(header, "the login of this request")),
-                RegistryLogin.candidates(image.toString(), serviceLogins, clusterLogins).stream()
-                    .flatMap(login ->
-                        tryDecrypt(cluster, login).stream()
-                            .filter(header ->
-                                !Objects.equals(header, credentials.get(image.registry())))
-                            .map(header -> new RegistryCredentials(header, login.describe()))))
+                stored(cluster, image, serviceLogins).stream()
+                    .filter(it -> !Objects.equals(it.header(), credentials.get(image.registry()))))
             .toList();
+  }
+
+  /**
+   * Returns the stored credentials to try for an image, including the cluster-wide ones.
+   *
+   * @param serviceLogins the logins of the services that may use the image, newest last
+   */
+  public static List<RegistryCredentials> stored(
+      ClusterAccess cluster, ImageName image, List<RegistryLogin> serviceLogins) {
+    List<RegistryLogin> shared =
+        cluster.store().state().cluster().map(Cluster::logins).orElse(List.of());
+    return RegistryLogin.candidates(image.toString(), serviceLogins, shared).stream()
+        .flatMap(login ->
+            tryDecrypt(cluster, login).stream()
+                .map(header -> new RegistryCredentials(header, login.describe())))
+        .toList();
   }
 
   /**

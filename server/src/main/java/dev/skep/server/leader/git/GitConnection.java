@@ -261,7 +261,8 @@ final class GitConnection implements AutoCloseable {
           host
               + " responded with status 403; check the proxy's rules and the source's credentials");
     } else if (text.matches(
-        "(?s).*(not authorized|Authentication is required|not permitted|Cannot log in).*")) {
+        "(?s).*(not authorized|Authentication is required|authentication not supported|not permitted|Cannot log in).*")) {
+      // Gitea rejects a token without a challenge, which JGit reports as "not supported".
       return new GitException(
           HealthReason.AUTHENTICATION_FAILED, host + " " + authenticationProblem());
     } else if (causedBy.test(SSLException.class)) {

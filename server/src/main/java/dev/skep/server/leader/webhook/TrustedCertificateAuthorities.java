@@ -83,6 +83,13 @@ public final class TrustedCertificateAuthorities {
         : trusting(List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(pem)));
   }
 
+  /** Returns a trust manager for the authorities of several others. */
+  public static X509TrustManager union(List<X509TrustManager> all)
+      throws GeneralSecurityException, IOException {
+    return trusting(
+        all.stream().<Certificate>flatMap(it -> Stream.of(it.getAcceptedIssuers())).toList());
+  }
+
   private static X509TrustManager trusting(List<Certificate> all)
       throws GeneralSecurityException, IOException {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());

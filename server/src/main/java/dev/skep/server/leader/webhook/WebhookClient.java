@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -86,6 +87,16 @@ final class WebhookClient implements AutoCloseable {
 
   /** Sends a message. The returned stage never completes exceptionally. */
   CompletionStage<DeliveryResult> send(WebhookMessage message) {
+    return send(message, WebhookClient::result);
+  }
+
+  /**
+   * Sends a message to a receiver whose status codes have their own meaning.
+   *
+   * @param result interprets a status code, given a description of the receiver
+   */
+  CompletionStage<DeliveryResult> send(
+      WebhookMessage message, BiFunction<Integer, String, DeliveryResult> result) {
     Promise<Integer> status = Promise.promise();
     vertx
         .getOrCreateContext()
@@ -106,7 +117,7 @@ final class WebhookClient implements AutoCloseable {
         .map(code ->
             code == HTTP_PROXY_AUTH && proxy.isPresent()
                 ? notForwarded.apply(proxy.get().explain(code))
-                : result(code, receiver))
+                : result.apply(code, receiver))
         .otherwise(failure ->
             proxy
                 .flatMap(it -> it.explain(failure))
@@ -120,7 +131,7 @@ final class WebhookClient implements AutoCloseable {
         .toCompletionStage();
   }
 
-  private static DeliveryResult result(int status, String receiver) {
+  static DeliveryResult result(int status, String receiver) {
     String problem = receiver + " responded with status " + status;
     if (status / 100 == 2) {
       return new DeliveryResult.Delivered();

@@ -13,6 +13,7 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.docker.RegistryAuth;
+import dev.skep.server.leader.tag.TagRegistry;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.LinkedHashSet;
@@ -51,6 +52,7 @@ public final class DigestResolver implements ImageLookup {
   private static final String DOCKER_HUB = "Docker Hub";
 
   private final ImageResolver source;
+  private final TagRegistry tags;
   private final Duration timeout;
   private final UnreachableRegistryCache unreachableRegistries;
   private final FairSemaphore permits = new FairSemaphore(MAX_CONCURRENT_QUERIES / 2);
@@ -62,12 +64,13 @@ public final class DigestResolver implements ImageLookup {
    *
    * @param source the image source, which must time out after {@link #QUERY_TIMEOUT}
    */
-  public DigestResolver(ImageResolver source, InstantSource clock) {
-    this(source, clock, TOTAL_TIMEOUT);
+  public DigestResolver(ImageResolver source, TagRegistry tags, InstantSource clock) {
+    this(source, tags, clock, TOTAL_TIMEOUT);
   }
 
-  DigestResolver(ImageResolver source, InstantSource clock, Duration timeout) {
+  DigestResolver(ImageResolver source, TagRegistry tags, InstantSource clock, Duration timeout) {
     this.source = source;
+    this.tags = tags;
     this.timeout = timeout;
     this.unreachableRegistries = new UnreachableRegistryCache(clock);
   }
@@ -99,6 +102,11 @@ public final class DigestResolver implements ImageLookup {
               return new ImagePinning(mode, found);
             },
             executor);
+  }
+
+  @Override
+  public TagRegistry tags() {
+    return tags;
   }
 
   @Override

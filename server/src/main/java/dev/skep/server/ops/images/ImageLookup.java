@@ -6,6 +6,7 @@ import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.docker.RegistryAuth;
+import dev.skep.server.leader.tag.TagRegistry;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -39,6 +40,11 @@ public interface ImageLookup extends AutoCloseable {
   default CompletionStage<Optional<String>> findLoginProblem(
       RegistryName registry, RegistryAuth credentials) {
     return CompletableFuture.completedStage(Optional.empty());
+  }
+
+  /** Returns the client for periodic checks of tags, which is cheaper for a registry. */
+  default TagRegistry tags() {
+    return TagRegistry.NONE;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.admission.images.TagGroup;
 import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -39,7 +40,10 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -60,6 +64,9 @@ final class StatusWarnings {
   /** Maximum number of suspended hosts to report, for the same reason. */
   private static final int MAX_SUSPENDED_HOSTS = 10;
 
+  /** Maximum number of image tags with a problem to report, for the same reason. */
+  private static final int MAX_IMAGE_PROBLEMS = 10;
+
   private StatusWarnings() {}
 
   static List<Warning> of(ClusterHealth health, NodeChecks checks) {
@@ -72,6 +79,8 @@ final class StatusWarnings {
             unmountedVolumes(state),
             backups(state),
             dnsCertificates(state),
+            imageUpdates(state),
+            commitStatuses(state),
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
@@ -90,6 +99,33 @@ final class StatusWarnings {
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
+  }
+
+  /** Reports each problem once, because many services can share a tag. */
+  private static Stream<Warning> imageUpdates(ClusterState state) {
+    Map<String, String> services = new TreeMap<>();
+    state
+        .activeServices()
+        .forEach(service ->
+            TagGroup.findProblem(state.spec(service.id()).orElseThrow(), service.tagStatus())
+                .ifPresent(problem ->
+                    services.merge(
+                        problem, service.meta().name(), BinaryOperator.minBy(String::compareTo))));
+    return services.entrySet().stream()
+        .limit(MAX_IMAGE_PROBLEMS)
+        .map(it ->
+            Warning.of(
+                WarningReason.IMAGE_UPDATE_FAILED,
+                "service " + it.getValue() + ": " + it.getKey()));
+  }
+
+  private static Stream<Warning> commitStatuses(ClusterState state) {
+    return state
+        .gitSources()
+        .filter(source -> !source.reportProblem().isEmpty())
+        .map(source -> "Git source " + source.meta().name() + ": " + source.reportProblem())
+        .sorted()
+        .map(message -> Warning.of(WarningReason.COMMIT_STATUS_FAILED, message));
   }
 
   /** Hosts without routes come first, because the list of routes does not show them. */

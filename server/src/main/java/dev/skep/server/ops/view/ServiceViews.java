@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.admission.images.TagGroup;
 import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.DisruptionSpec;
@@ -8,10 +9,13 @@ import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.TagStatus;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.docker.ServiceResponse;
 import dev.skep.api.wire.json.Mapping;
@@ -27,6 +31,7 @@ import dev.skep.controllers.health.TaskCounts;
 import dev.skep.controllers.slots.DisruptionBudget;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -74,9 +79,30 @@ public final class ServiceViews {
             ServiceCodec::withDefaults),
         addresses(state, service),
         routes,
-        DisruptionBudget.of(state, service.id())
-            .map(it -> budget(state, service, it))
-            .orElse(null));
+        DisruptionBudget.of(state, service.id()).map(it -> budget(state, service, it)).orElse(null),
+        imageUpdates(health, service),
+        revision(state, service).spec().stackDependencies());
+  }
+
+  private static @Nullable String imageUpdates(ClusterHealth health, Service service) {
+    ServiceSpec spec = revision(health.state(), service).spec();
+    if (spec.imageUpdate() == null) {
+      return null;
+    }
+    TagStatus status = service.tagStatus();
+    Optional<String> waiting =
+        TagGroup.of(health.state(), service)
+            .filter(group -> group.isOutdated(service))
+            .map(group ->
+                "digest %s waits because %s"
+                    .formatted(
+                        ImageName.abbreviate(status.digest()),
+                        group.describeWait(status.digest(), health.now())));
+    return "%s, checked every %s%s"
+        .formatted(
+            spec.imageUpdate().mode().name().toLowerCase(Locale.ROOT),
+            ComposeValues.duration(spec.imageUpdate().interval()),
+            TagGroup.findProblem(spec, status).or(() -> waiting).map("; "::concat).orElse(""));
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -93,17 +94,32 @@ public final class StackViews {
   private static List<StackView.Drift> drift(ClusterState state, Stack stack) {
     return stack.current().stream()
         .flatMap(revision -> revision.services().entrySet().stream())
-        .flatMap(applied -> drift(state, applied.getKey(), applied.getValue()).stream())
+        .flatMap(applied -> drift(state, stack, applied.getKey(), applied.getValue()).stream())
         .sorted(Comparator.comparing(StackView.Drift::service))
         .toList();
   }
 
-  private static Optional<StackView.Drift> drift(ClusterState state, String name, Id applied) {
+  private static Optional<StackView.Drift> drift(
+      ClusterState state, Stack stack, String name, Id latest) {
     Optional<Service> service = state.serviceByName(name).filter(it -> !it.isRemoving());
-    return service.isEmpty()
-        ? Optional.of(new StackView.Drift(name, List.of()))
-        : Optional.of(new StackView.Drift(name, FieldDiff.drifted(state, service.get(), applied)))
-            .filter(drift -> !drift.fields().isEmpty());
+    if (service.isEmpty()) {
+      return Optional.of(new StackView.Drift(name, List.of()));
+    }
+    // The revision of an image update includes the manual changes, so it differs from the files.
+    Id applied =
+        stack.revisions().reversed().stream()
+            .flatMap(revision -> Stream.ofNullable(revision.services().get(name)))
+            .flatMap(id -> state.serviceRevision(id).stream())
+            .filter(revision -> !ServiceRevision.Cause.isImageUpdate(revision.cause()))
+            .map(ServiceRevision::id)
+            .findFirst()
+            .orElse(latest);
+    List<String> sinceLatest = FieldDiff.drifted(state, service.get(), latest);
+    List<String> fields =
+        FieldDiff.drifted(state, service.get(), applied).stream()
+            .filter(field -> !field.equals("image") || sinceLatest.contains(field))
+            .toList();
+    return Optional.of(new StackView.Drift(name, fields)).filter(_ -> !fields.isEmpty());
   }
 
   /** Returns the version of one of a stack's own configs that the stack's last apply declared. */

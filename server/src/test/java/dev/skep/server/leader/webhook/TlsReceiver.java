@@ -26,7 +26,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /** An HTTPS webhook receiver whose certificate is signed by a private CA. */
-final class TlsReceiver implements AutoCloseable {
+public final class TlsReceiver implements AutoCloseable {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /**
@@ -55,7 +55,7 @@ final class TlsReceiver implements AutoCloseable {
    * @param port the port to listen on, or 0 for any free port
    * @param name the hostname or IP address in the certificate
    */
-  static TlsReceiver named(int port, String name, HttpHandler handler) {
+  public static TlsReceiver named(int port, String name, HttpHandler handler) {
     return new TlsReceiver(port, new HttpsConfigurator(context(name, Instant.now())), handler);
   }
 
@@ -106,11 +106,11 @@ final class TlsReceiver implements AutoCloseable {
    * Returns the PEM certificate of the private CA, which clients need in order to trust the
    * receiver.
    */
-  static String ca() {
+  public static String ca() {
     return Pem.of(PRIVATE_CA.root());
   }
 
-  String address() {
+  public String address() {
     return "https://127.0.0.1:" + server.getAddress().getPort();
   }
 

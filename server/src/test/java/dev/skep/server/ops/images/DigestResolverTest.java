@@ -30,7 +30,7 @@ class DigestResolverTest {
 
   private final FakeImageResolver host = new FakeImageResolver();
   private volatile Instant now = Instant.EPOCH;
-  private final DigestResolver resolver = new DigestResolver(host, () -> now);
+  private final DigestResolver resolver = new DigestResolver(host, host, () -> now);
 
   @AfterEach
   void stop() {
@@ -156,7 +156,7 @@ class DigestResolverTest {
           public void close() {}
         };
     try (DigestResolver withTimeout =
-        new DigestResolver(hanging, () -> now, Duration.ofMillis(50))) {
+        new DigestResolver(hanging, host, () -> now, Duration.ofMillis(50))) {
       assertThat(find(withTimeout, "app:1"))
           .containsEntry("app:1", ResolvedImage.unknown("Docker Hub: request timed out"));
     }
@@ -169,7 +169,8 @@ class DigestResolverTest {
     CompletableFuture<List<RegistryCredentials>> logins = new CompletableFuture<>();
     Set<String> images =
         IntStream.range(0, 100).mapToObj(i -> APP + "." + i).collect(Collectors.toSet());
-    try (DigestResolver patient = new DigestResolver(host, () -> now, Duration.ofSeconds(50))) {
+    try (DigestResolver patient =
+        new DigestResolver(host, host, () -> now, Duration.ofSeconds(50))) {
       patient.find(
           "ben",
           images,

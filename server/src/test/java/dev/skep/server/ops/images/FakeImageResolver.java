@@ -1,11 +1,13 @@
 package dev.skep.server.ops.images;
 
 import dev.skep.agent.runtime.ImageResolver;
+import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.docker.RegistryAuth;
+import dev.skep.server.leader.tag.TagRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,11 +15,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A fake engine and registry that store only image names, digests and platforms. */
-public final class FakeImageResolver implements ImageResolver {
+public final class FakeImageResolver implements ImageResolver, TagRegistry {
   private final Map<String, RemoteImage> registry = new ConcurrentHashMap<>();
   private final Map<String, LocalImage> localImages = new ConcurrentHashMap<>();
   private final AtomicInteger requestCount = new AtomicInteger();
   private volatile boolean unreachable;
+  private volatile List<String> insecureRanges = List.of();
 
   /** Points a tag in the registry to the given digest, replacing any previous one. */
   public void push(String image, String digest, String... platforms) {
@@ -36,6 +39,16 @@ public final class FakeImageResolver implements ImageResolver {
     this.unreachable = unreachable;
   }
 
+  /** Sets the CIDR ranges of the engine's insecure registries. */
+  public void setInsecureRanges(List<String> ranges) {
+    insecureRanges = ranges;
+  }
+
+  @Override
+  public RegistrySettings registrySettings(ImageName image) {
+    return new RegistrySettings(false, insecureRanges, List.of(), Optional.empty());
+  }
+
   /** Returns the number of requests sent to the registry. */
   int requestCount() {
     return requestCount.get();
@@ -52,6 +65,11 @@ public final class FakeImageResolver implements ImageResolver {
       throw new RuntimeFailure.Rejected("manifest unknown");
     }
     return found;
+  }
+
+  @Override
+  public String digest(ImageName tag, List<RegistryCredentials> logins) throws RuntimeFailure {
+    return resolveWithAny(tag.toString(), logins).digest();
   }
 
   /** Accepts only the password {@code hunter2}. */

@@ -334,6 +334,11 @@ public final class Prerequisites {
     return installFromCondaForge("docker-compose", "docker-compose", "5.5.1");
   }
 
+  /** Returns the executable of the Git server Gitea, which is installed like {@link #traefik}. */
+  public static Path gitea() {
+    return fromCondaForge("gitea", "gitea", "1.25.5");
+  }
+
   private static Path fromCondaForge(String program, String packageName, String version) {
     return Command.find(program)
         .orElseGet(() -> installFromCondaForge(program, packageName, version));

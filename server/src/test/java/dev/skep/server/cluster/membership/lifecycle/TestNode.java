@@ -25,6 +25,7 @@ import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.alert.EmptyProblemSource;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageNode;
+import dev.skep.server.leader.tag.TagRegistry;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
@@ -109,6 +110,7 @@ final class TestNode implements AutoCloseable {
                           throw new UnreachableException("test nodes have no images");
                         },
                         Optional.empty()),
+                    TagRegistry.NONE,
                     _ -> {
                       throw new IllegalStateException("test nodes have no Git sources");
                     },

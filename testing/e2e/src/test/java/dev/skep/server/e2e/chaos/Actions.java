@@ -22,6 +22,7 @@ final class Actions {
           Operation.of("apply", Actions::apply, Resource.STACK),
           Operation.of("rollback", Actions::rollBack, Resource.STACK),
           Operation.of("bad commit", Actions::commitAndRevert, Resource.REPOSITORY),
+          Operation.of("move tag", Actions::moveTag, Resource.TAG),
           Operation.of("drain", Actions::drain),
           Operation.of("update members", Actions::updateMembers, Resource.MEMBERS),
           Operation.of("move", Actions::move),
@@ -91,6 +92,15 @@ final class Actions {
       workload.recorder().effect(step, start);
     }
     workload.commit(false);
+  }
+
+  /** Half of the working images follow a broken one, which the next check may or may not find. */
+  private static void moveTag(Workload workload, Host host, Step step) {
+    if (step.choose(List.of(true, false))) {
+      workload.moveTag(true);
+      sleep(step.duration());
+    }
+    workload.moveTag(false);
   }
 
   private static void updateMembers(Workload workload, Host host, Step step) {

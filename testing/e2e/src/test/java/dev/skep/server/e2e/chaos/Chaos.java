@@ -175,6 +175,7 @@ public final class Chaos {
     workload.deploy();
     if (schedule.isPresent()) {
       workload.deployMembers();
+      workload.deployFollower();
     }
     try (Clients _ = new Clients(cluster, recorder, workload.orders());
         Footprints _ =

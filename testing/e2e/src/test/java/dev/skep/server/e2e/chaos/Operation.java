@@ -32,6 +32,8 @@ record Operation(String name, Set<Resource> needs, Body body) {
     MEMBERS,
     /** The Git repository. */
     REPOSITORY,
+    /** The image tag that a service follows. */
+    TAG,
     /** The restores of the ledger's volume. */
     RESTORES;
 

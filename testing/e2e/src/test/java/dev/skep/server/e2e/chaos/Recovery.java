@@ -41,15 +41,17 @@ final class Recovery {
   }
 
   /**
-   * Waits until the status has been healthy for the given time and every client succeeds.
+   * Waits until the status has been healthy for the given time, every client succeeds, and the
+   * follower has the digest of its tag.
    *
    * @return whether the cluster recovered in time
    */
   boolean await(Duration healthyFor) {
-    while (!isServing(recorder.history(), healthyFor)) {
+    while (!isServing(recorder.history(), healthyFor) || !workload.hasFollowedTag()) {
       if (Instant.now().isAfter(start.plus(TIMEOUT))) {
         String detail =
             workload.cluster().skep("status").stdout()
+                + workload.cluster().skep("image", "outdated").stdout()
                 + failing(recorder.history())
                     .map(request -> request.target() + " fails: " + request.detail() + "\n")
                     .collect(Collectors.joining());

@@ -9,6 +9,7 @@ import dev.skep.server.e2e.chaos.Event.Revision;
 import dev.skep.server.e2e.chaos.Event.ScheduledRun;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.image.Image;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,6 +54,7 @@ final class Workload implements AutoCloseable {
   /** The port that the web service publishes on 127.0.0.1. */
   static final int LOOPBACK_PORT = 8080;
 
+  private static final String FOLLOWED_TAG = "chaos/followed:latest";
   private static final String STACK_FILE = "stack.yml";
 
   /** The entrypoint of a broken version, which fails immediately. */
@@ -75,6 +77,9 @@ final class Workload implements AutoCloseable {
   private final Receiver receiver;
   private final GitServer git;
   private final GitServer.Repository repository;
+
+  /** The digest of the last working image with the followed tag, or empty if nothing follows it. */
+  private volatile String followedDigest = "";
 
   Workload(ChaosCluster cluster, Recorder recorder) {
     this.cluster = cluster;
@@ -187,6 +192,36 @@ final class Workload implements AutoCloseable {
   void deployMembers() {
     write(shared.resolve("member.sh"), template("member.sh"));
     cluster.skep("apply", "-f", writeMembers().toString(), "--wait", "--timeout=3m").orThrow();
+  }
+
+  /** Deploys a stack that follows its image tag, and that depends on the Git source's stack. */
+  void deployFollower() {
+    moveTag(false);
+    values.put("FOLLOWED_IMAGE", cluster.bed().images().reference(FOLLOWED_TAG));
+    cluster
+        .skep("apply", "-f", render("follower.yml").toString(), "--wait", "--timeout=3m")
+        .orThrow();
+  }
+
+  /** Pushes a new image with the followed tag. */
+  synchronized void moveTag(boolean broken) {
+    Image image =
+        Image.of(FOLLOWED_TAG, broken ? BROKEN_ENTRYPOINT : "skep-pause")
+            .label("pushed", Instant.now().toString());
+    cluster.bed().images().publish(List.of(image));
+    String digest = cluster.bed().images().digest(image);
+    followedDigest = broken ? followedDigest : digest;
+    recorder.note("pushed the %s digest %.19s".formatted(broken ? "broken" : "working", digest));
+  }
+
+  /** Returns whether the follower has the last working image, or was not deployed. */
+  boolean hasFollowedTag() {
+    return followedDigest.isEmpty()
+        || cluster
+            .getFromAny("/services/follower_app")
+            .filter(
+                view -> view.path("service").path("image").asString("").endsWith(followedDigest))
+            .isPresent();
   }
 
   /** Writes a new version of the clustered service, and returns the file. */

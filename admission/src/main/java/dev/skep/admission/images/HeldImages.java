@@ -1,0 +1,102 @@
+package dev.skep.admission.images;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ChangeRisk;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.ImageName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Makes an apply respect the settings of the services that follow their tag. */
+public final class HeldImages {
+  private HeldImages() {}
+
+  /**
+   * Returns a stack in which such services keep their digest unless they may take the resolved one.
+   * A service that joins a group gets the group's digest.
+   */
+  public static DesiredStack keep(ClusterState state, TransactionBuilder tx, DesiredStack desired) {
+    if (desired.services().stream().noneMatch(ServiceSpec::followsTag)) {
+      return desired;
+    }
+    List<ServiceSpec> specs = new ArrayList<>(desired.services());
+    for (TagGroup group : TagGroup.all(state)) {
+      Predicate<ServiceSpec> follows =
+          spec -> spec.followsTag() && spec.image().tagged().equals(group.tag());
+      Map<String, ServiceSpec> live = new LinkedHashMap<>();
+      for (Service service : group.services()) {
+        ServiceSpec spec = group.spec(service);
+        if (Stack.nameIn(spec.labels()).equals(desired.name()) && spec.image().isPinned()) {
+          // Otherwise the apply would release a member that awaits a rolled-back one.
+          Optional<Service> restored =
+              group.restored().filter(_ -> group.hasRolledBackDigest(service));
+          live.put(spec.name(), restored.map(group::spec).orElse(spec));
+        }
+      }
+      if (!live.isEmpty() && !moves(tx, group, live, specs.stream().filter(follows))) {
+        ServiceSpec first =
+            group.restored().map(group::spec).orElse(live.values().iterator().next());
+        specs.replaceAll(spec ->
+            follows.test(spec) ? withImageOf(live.getOrDefault(spec.name(), first), spec) : spec);
+      }
+    }
+    return desired.withServices(specs);
+  }
+
+  /**
+   * Returns whether the apply has a new digest that the group may take, and warns if it may not.
+   */
+  private static boolean moves(
+      TransactionBuilder tx,
+      TagGroup group,
+      Map<String, ServiceSpec> live,
+      Stream<ServiceSpec> desired) {
+    ServiceSpec moved =
+        desired
+            .filter(it ->
+                live.containsKey(it.name()) && !live.get(it.name()).image().equals(it.image()))
+            .findFirst()
+            .orElse(null);
+    if (moved == null) {
+      return false;
+    }
+    String digest = moved.image().digest();
+    if (group.services().stream()
+        .allMatch(it -> it.tagStatus().digest().equals(digest) && !group.isOutdated(it))) {
+      return false;
+    }
+    Optional<TagGroup.Hold> hold =
+        group.hold(Objects.requireNonNull(moved.imageUpdate()), digest, tx.request().receivedAt());
+    hold.map(it ->
+            "service %1$s does not take digest %2$s of %3$s, because %4$s; to take it now, run 'skep image update %1$s'"
+                .formatted(moved.name(), ImageName.abbreviate(digest), group.tag(), it.reason()))
+        .ifPresent(
+            text -> tx.warn(new AdmissionWarning(ChangeRisk.IMAGE_UPDATE_HELD, text, false)));
+    return hold.isEmpty();
+  }
+
+  /** The platforms come from the digest too, unless the file selects one. */
+  private static ServiceSpec withImageOf(ServiceSpec live, ServiceSpec desired) {
+    if (desired.image().equals(live.image())) {
+      return desired;
+    }
+    ServiceSpec kept = desired.withImageDigest(live.image().digest());
+    TaskSpec.Placement placement = kept.task().placement();
+    List<String> platforms = live.task().placement().platforms();
+    return placement.platforms().size() == 1 && platforms.containsAll(placement.platforms())
+        ? kept
+        : kept.withTask(kept.task().withPlacement(placement.withPlatforms(platforms)));
+  }
+}

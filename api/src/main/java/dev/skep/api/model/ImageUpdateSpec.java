@@ -1,0 +1,58 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Withers;
+import dev.skep.api.value.CronSchedule;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a service follows its image tag, from a periodic {@code pull_policy} and {@code
+ * x-skep.image_update}. The services of a stack that share the tag have the same settings.
+ *
+ * @param interval the longest time between two checks of the tag
+ * @param minAge how long the tag must have pointed to a digest before the service takes it
+ * @param window when updates can start, or null for any time
+ */
+@Withers
+public record ImageUpdateSpec(
+    Duration interval, Mode mode, Duration minAge, @Nullable Window window)
+    implements ImageUpdateSpecBuilder.With {
+  /** The shortest interval, which protects registries. */
+  public static final Duration MIN_INTERVAL = Duration.ofMinutes(1);
+
+  /** Returns the settings that take each new digest immediately. */
+  public static ImageUpdateSpec every(Duration interval) {
+    return new ImageUpdateSpec(interval, Mode.UPDATE, Duration.ZERO, null);
+  }
+
+  /** The reaction to a new digest. */
+  public enum Mode {
+    /** Starts an update. */
+    UPDATE,
+    /** Only emits an event. */
+    NOTIFY
+  }
+
+  /** A recurring period that begins at each due time of a cron expression. */
+  public record Window(String cron, String timezone, Duration duration) {
+    /** Returns the given time if it is in the window, and otherwise the next beginning. */
+    public Instant earliest(Instant time) {
+      Instant start = CronSchedule.parse(cron, timezone).next(time.minus(duration));
+      return start.isAfter(time) ? start : time;
+    }
+  }
+
+  /** Returns the policy for a service that sets no failure action. Nobody watches its updates. */
+  public ServiceSpec.UpdatePolicy withDefaultAction(ServiceSpec.UpdatePolicy update) {
+    return mode == Mode.NOTIFY
+        ? update
+        : new ServiceSpec.UpdatePolicy(
+            update.parallelism(),
+            update.delay(),
+            ServiceSpec.UpdatePolicy.FailureAction.ROLLBACK,
+            update.monitor(),
+            update.maxFailureRatio(),
+            update.order());
+  }
+}

@@ -1,0 +1,295 @@
+package dev.skep.server.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.admission.images.TagGroup;
+import dev.skep.admission.images.TagObservation;
+import dev.skep.admission.stack.ImageUpdateAdmission;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.util.Futures;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.tag.ImageUpdateTask;
+import dev.skep.server.leader.tag.TagChecker;
+import dev.skep.server.ops.images.DigestResolver;
+import dev.skep.server.ops.images.FakeImageResolver;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.Comparator;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows tags with the CLI, an in-memory manager, and a fake registry. */
+class CliImageUpdateTest {
+  private static final String APP = "registry.example/app:1";
+  private static final String STACK =
+      """
+      services:
+        web:
+          image: registry.example/app:1
+          pull_policy: every_1h
+          deploy: {update_config: {monitor: 10ms}, rollback_config: {monitor: 10ms}}
+          x-skep: {image_update: {%s}}
+        worker:
+          image: registry.example/app:1
+          depends_on: {web: {condition: service_healthy}}
+          deploy: {update_config: {monitor: 10ms}, rollback_config: {monitor: 10ms}}
+      """;
+
+  @TempDir private Path directory;
+  private final FakeImageResolver registry = new FakeImageResolver();
+  private final DigestResolver resolver =
+      new DigestResolver(registry, registry, InstantSource.system());
+  private CliFixture cli;
+
+  @BeforeEach
+  void start() {
+    cli = new CliFixture(directory, resolver);
+    push(1);
+  }
+
+  @AfterEach
+  void stop() {
+    cli.close();
+    resolver.close();
+  }
+
+  private static String digest(int version) {
+    return "sha256:" + String.valueOf(version).repeat(64);
+  }
+
+  private void push(int version) {
+    registry.push(APP, digest(version));
+  }
+
+  private CliResult apply(String settings) throws IOException {
+    cli.write("compose.yml", STACK.formatted(settings));
+    CliResult result = cli.skep("apply", "-f", "compose.yml", "-s", "s", "--wait");
+    assertThat(result.code()).as("%s", result).isZero();
+    cli.revision();
+    return result;
+  }
+
+  /** Checks the tag as the leader does, and waits for the end of any rollout. */
+  private void check() throws InterruptedException {
+    ClusterAccess cluster = cli.manager().cluster();
+    for (TagGroup group : TagGroup.following(cluster.store().state(), APP)) {
+      TagObservation seen = new TagChecker(registry).check(cluster, group);
+      Futures.await(
+          cluster.submit(
+              ImageUpdateAdmission.ACTOR,
+              (state, request) -> ImageUpdateAdmission.observe(state, request, seen)));
+    }
+    cli.skep("wait", "stack", "s", "--timeout=1m");
+    cli.revision();
+  }
+
+  private List<String> digests() {
+    return cli.manager()
+        .store()
+        .state()
+        .activeSpecs()
+        .sorted(Comparator.comparing(ServiceSpec::name))
+        .map(spec -> spec.image().digest())
+        .toList();
+  }
+
+  @Test
+  void newDigestUpdatesTheGroupAndABadOneIsRolledBackOnce() throws Exception {
+    apply("");
+    push(2);
+    check();
+    assertThat(digests()).containsOnly(digest(2));
+    assertThat(cli.runOk("stack", "history", "s")).contains("image-updater", "image update");
+    assertThat(apply("").out()).doesNotContain("Updating");
+
+    cli.manager().breakImage(APP + "@" + digest(3));
+    push(3);
+    check();
+    assertThat(cli.runOk("describe", "service", "s_worker"))
+        .contains("whose update was rolled back");
+    check();
+    assertThat(digests()).as("the group after the rollback").containsOnly(digest(2));
+    assertThat(cli.runOk("image", "outdated")).contains("s_web", "that digest was rolled back");
+    assertThat(apply("").err()).contains("does not take digest 333333333333");
+    assertThat(digests()).containsOnly(digest(2));
+    assertThat(cli.runOk("describe", "service", "s_web")).containsOnlyOnce("UpdateRolledBack");
+
+    push(4);
+    check();
+    assertThat(digests()).containsOnly(digest(4));
+  }
+
+  @Test
+  void applyDoesNotReleaseAServiceThatAwaitsARolledBackOne() throws Exception {
+    apply("");
+    cli.manager().breakImage(APP + "@" + digest(2));
+    push(2);
+    check();
+
+    apply("");
+
+    assertThat(digests()).containsOnly(digest(1));
+    assertThat(cli.runOk("service", "ps", "s_worker", "-q").lines()).hasSize(1);
+  }
+
+  @Test
+  void dependentStackDoesNotRunADigestThatItsDependencyRolledBack() throws Exception {
+    apply("");
+    cli.write("a.yml", "x-skep: {depends_on: [s/web]}\n" + STACK.formatted(""));
+    cli.runOk("apply", "-f", "a.yml", "-s", "a", "--wait");
+    cli.revision();
+    cli.manager().breakImage(APP + "@" + digest(2));
+    push(2);
+    check();
+    check();
+
+    assertThat(digests()).containsOnly(digest(1));
+    assertThat(cli.runOk("service", "ps", "a_web", "-q").lines()).hasSize(1);
+    assertThat(cli.runOk("image", "outdated")).contains("it depends on service s_web");
+  }
+
+  @Test
+  void manualChangeRemainsDriftAfterAnUpdate() throws Exception {
+    apply("");
+    cli.runOk("service", "scale", "s_worker=2");
+    push(2);
+    check();
+
+    assertThat(digests()).containsOnly(digest(2));
+    assertThat(cli.skep("get", "stack", "s", "-o", "yaml").err())
+        .contains("s_worker")
+        .doesNotContain("s_web");
+  }
+
+  @Test
+  void minimumAgeHoldsChecksAndApplies() throws Exception {
+    apply("min_age: 1d");
+    push(2);
+    check();
+    cli.manager().skipTime(Duration.ofHours(23));
+    assertThat(apply("min_age: 1d").err()).contains("reaches its minimum age at");
+    check();
+    assertThat(digests()).containsOnly(digest(1));
+
+    cli.manager().skipTime(Duration.ofHours(1));
+    check();
+    assertThat(digests()).containsOnly(digest(2));
+  }
+
+  @Test
+  void updateStartsOnlyInTheWindow() throws Exception {
+    int hour =
+        cli.manager().clock().instant().plus(Duration.ofHours(3)).atZone(ZoneOffset.UTC).getHour();
+    apply("window: {cron: '0 %d * * *', duration: 2h}".formatted(hour));
+    push(2);
+    check();
+    assertThat(cli.runOk("describe", "service", "s_web")).contains("its next window opens at");
+
+    cli.manager().skipTime(Duration.ofHours(3));
+    check();
+    assertThat(digests()).containsOnly(digest(2));
+  }
+
+  @Test
+  void notifyModeEmitsOneEventAndAdvisesTheCommand() throws Exception {
+    apply("mode: notify");
+    push(2);
+    check();
+    long revision = cli.revision();
+    check();
+    assertThat(cli.revision()).isEqualTo(revision);
+    assertThat(cli.runOk("describe", "service", "s_web")).contains("ImageUpdateAvailable");
+    assertThat(cli.runOk("image", "outdated")).contains("notify", "skep image update s_web");
+
+    cli.runOk("image", "update", "s_web");
+
+    assertThat(digests()).containsOnly(digest(2));
+    assertThat(cli.runOk("image", "outdated", "-q")).isEmpty();
+    assertThat(cli.runOk("image", "update", "s_web")).contains("has the latest image");
+  }
+
+  @Test
+  void manualRollbackPausesUpdatesUntilAUserTakesOne() throws Exception {
+    apply("");
+    push(2);
+    check();
+    cli.runOk("stack", "rollback", "s", "--wait");
+    push(3);
+    check();
+    assertThat(digests()).containsOnly(digest(1));
+
+    cli.runOk("image", "update", "s_web");
+    cli.revision();
+    push(4);
+    check();
+    assertThat(digests()).containsOnly(digest(4));
+  }
+
+  @Test
+  void serviceThatJoinsAGroupGetsItsDigest() throws IOException {
+    apply("");
+    push(2);
+    cli.write("compose.yml", STACK.formatted("") + "  migrate: {image: '" + APP + "'}\n");
+
+    cli.runOk("apply", "-f", "compose.yml", "-s", "s", "--resolve-image=changed");
+
+    assertThat(digests()).hasSize(3).containsOnly(digest(1));
+  }
+
+  @Test
+  void failedCheckIsAWarningAndMakesTheListFail() throws Exception {
+    apply("");
+    registry.setUnreachable(true);
+    check();
+    assertThat(cli.runOk("status")).contains("ImageUpdateFailed", "cannot check " + APP);
+    assertThat(cli.skep("image", "outdated").err()).contains("the list is incomplete");
+
+    registry.setUnreachable(false);
+    check();
+    assertThat(cli.runOk("status")).doesNotContain("ImageUpdateFailed");
+  }
+
+  @Test
+  void otherServicesAreListedUnlessTheirFilePinsThem() throws IOException {
+    cli.write(
+        "compose.yml",
+        "services: {plain: {image: '%1$s'}, pinned: {image: '%1$s@%2$s'}}"
+            .formatted(APP, digest(1)));
+    cli.runOk("apply", "-f", "compose.yml", "-s", "s");
+    push(2);
+
+    assertThat(cli.runOk("image", "outdated", "-q")).isEqualTo("s_plain\n");
+    assertThat(cli.skep("image", "update", "s_pinned").err()).contains("pinned by digest");
+    cli.runOk("image", "update", "-d", "s_plain");
+    assertThat(digests()).containsExactly(digest(1), digest(2));
+  }
+
+  @Test
+  void taskTakesANewDigestDespiteAnExistingPolicyViolation() throws IOException {
+    apply("");
+    cli.write(
+        "policy.yml",
+        """
+        apiVersion: skep.dev/v1
+        kind: Policy
+        metadata: {name: users}
+        spec: {message: set a user, schema: {required: [user]}}
+        """);
+    cli.runOk("apply", "-f", "policy.yml");
+    push(2);
+
+    try (LeaderTaskRunner _ =
+        cli.manager().run(new ImageUpdateTask(registry, cli.manager().clock()))) {
+      await().untilAsserted(() -> assertThat(digests()).containsOnly(digest(2)));
+    }
+  }
+}
