@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(OrderAnnotation.class)
 class RouteScenariosIT {
   /** A renewal has a third of this time, which allows for the retry of a failed validation. */
-  private static final Duration CERTIFICATE_LIFETIME = Duration.ofSeconds(240);
+  private static final Duration CERTIFICATE_LIFETIME = Duration.ofMinutes(4);
 
   /** For the tests that wait until a node is down. It outlasts the timeouts for a hung proxy. */
   private static final int MISSED_HEARTBEATS = 15;
