@@ -238,9 +238,15 @@ final class WatchdogProcess implements Watchdog {
 
   private void start() {
     File errors = log.toFile();
+    ProcessBuilder builder = new ProcessBuilder(command);
+    // Options for the daemon, such as its heap size, would keep the small watchdog from starting.
+    builder
+        .environment()
+        .keySet()
+        .removeAll(List.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS"));
     try {
       child =
-          new ProcessBuilder(command)
+          builder
               .redirectInput(Path.of("/dev/null").toFile())
               .redirectOutput(Redirect.DISCARD)
               .redirectError(
