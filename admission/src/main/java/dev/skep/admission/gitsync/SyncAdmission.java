@@ -146,11 +146,16 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
             .withSelfHeal(false)
             .withAt(request.receivedAt())
             .withChanges(List.of());
-    // The commit can fix a dependency that another source applies.
-    if (latest.outcome() == RolloutOutcome.FAILED && awaitsOtherStack(state, latest)) {
-      sync = sync.withOutcome(RolloutOutcome.PROGRESSING).withMessage("").withCause("");
-    }
     GitSource emptied = source.updateSyncs(latest.revision(), GitSync::withoutServices);
+    // The commit can change a dependency that another source applies, so it has its own outcome.
+    if (latest.outcome().isOpen() && awaitsOtherStack(state, latest)) {
+      sync =
+          sync.withRevision(0)
+              .withOutcome(RolloutOutcome.PROGRESSING)
+              .withMessage("")
+              .withCause("");
+      emptied = supersede(source);
+    }
     return record(
         source, append(emptied, sync), List.of(appliedEvent(source, List.of())), nothing(request));
   }

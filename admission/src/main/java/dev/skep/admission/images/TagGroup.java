@@ -17,6 +17,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.StackHistory;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -172,28 +173,39 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
             ? "that digest reaches its minimum age at "
             : "its next window opens at ";
     return Optional.of(new Hold(reason + start.truncatedTo(ChronoUnit.SECONDS), start))
-        .filter(_ -> start.isAfter(now));
+        .filter(_ -> start.isAfter(now))
+        .or(() -> awaitDependencies(digest));
   }
 
   /** Returns why the group does not take a digest automatically. It must follow its tag. */
   public Optional<Hold> automaticHold(String digest, Instant now) {
     return hold(settings().orElseThrow(), digest, now)
-        .or(() ->
-            findOtherChange()
-                .or(() -> findLaggingDependency(digest))
-                .map(reason -> new Hold(reason, null)));
+        .or(() -> findOtherChange().map(reason -> new Hold(reason, null)));
   }
 
-  /** The order between stacks also applies to those that follow the same tag. */
-  private Optional<String> findLaggingDependency(String digest) {
+  /** A stack takes a digest only after the dependencies with the same tag have rolled it out. */
+  private Optional<Hold> awaitDependencies(String digest) {
     return StackDependency.of(spec(services.getFirst()))
         .flatMap(dependency -> state.servicesOf(dependency).stream())
         .filter(it -> spec(it).followsTag() && spec(it).image().tagged().equals(tag))
-        .filter(it -> !spec(it).image().digest().equals(digest))
-        .filter(it -> !it.tagStatus().digest().equals(digest) || isOutdated(it))
+        .filter(it -> !spec(it).isTriggeredJob() && !hasRolledOut(it, digest))
         .findFirst()
         .map(it ->
-            "it depends on service " + it.meta().name() + ", which does not have that digest");
+            new Hold(
+                "it depends on service " + it.meta().name() + ", which does not run that digest",
+                null));
+  }
+
+  private boolean hasRolledOut(Service service, String digest) {
+    String current = spec(service).image().digest();
+    return (current.equals(digest)
+            || (service.tagStatus().digest().equals(digest) && !isOutdated(service)))
+        && (service.update() == null || service.update().isCompleted())
+        && state
+            .tasksOfService(service.id())
+            .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
+            .flatMap(task -> state.serviceRevision(task.revision()).stream())
+            .allMatch(revision -> revision.spec().image().digest().equals(current));
   }
 
   /** An update must not take over a user's change, or release the services that await one. */

@@ -49,7 +49,7 @@ final class StackCondition {
         services.stream()
             .filter(service -> !state.spec(service.id()).orElseThrow().isTriggeredJob())
             .flatMap(service ->
-                describeIfUnmet(state, dependent, service, dependency.stack()).stream()
+                describeIfUnmet(state, service, dependency.stack()).stream()
                     .map(reason -> new Unmet(service.meta().name(), reason))));
   }
 
@@ -85,11 +85,9 @@ final class StackCondition {
   }
 
   private static Optional<Reason> describeIfUnmet(
-      ClusterState state, ServiceSpec dependent, Service service, String stack) {
+      ClusterState state, Service service, String stack) {
     String name = service.meta().name();
-    if (StackHistory.isRolledBackFromFiles(state, service)
-        || (service.wasRolledBack()
-            && service.tagStatus().rolledBack().contains(dependent.image().digest()))) {
+    if (StackHistory.isRolledBackFromFiles(state, service)) {
       return Optional.of(ReasonCode.DEPENDENCY_STACK_ROLLED_BACK.of(name, stack));
     }
     Condition condition =

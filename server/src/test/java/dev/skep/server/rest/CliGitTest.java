@@ -408,8 +408,11 @@ class CliGitTest {
                 .contains(
                     "waiting for Git source infra to apply commit " + commit.substring(0, 7)));
 
+    String next = push("infra/data", "db:3");
+    awaitStatus("apps", next.substring(0, 7));
     cli.runOk("git", "sync", "infra");
-    assertThat(waitFor("apps", commit).code()).isZero();
+    assertThat(waitFor("apps", next).code()).isZero();
+    awaitStatus("apps", "Superseded");
   }
 
   @Test

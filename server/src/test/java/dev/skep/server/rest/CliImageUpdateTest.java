@@ -145,7 +145,7 @@ class CliImageUpdateTest {
   void dependentStackDoesNotRunADigestThatItsDependencyRolledBack() throws Exception {
     apply("");
     cli.write("a.yml", "x-skep: {depends_on: [s/web]}\n" + STACK.formatted(""));
-    cli.runOk("apply", "-f", "a.yml", "-s", "a", "--wait");
+    cli.runOk("apply", "-f", "a.yml", "-s", "t", "--wait");
     cli.revision();
     cli.manager().breakImage(APP + "@" + digest(2));
     push(2);
@@ -153,8 +153,15 @@ class CliImageUpdateTest {
     check();
 
     assertThat(digests()).containsOnly(digest(1));
-    assertThat(cli.runOk("service", "ps", "a_web", "-q").lines()).hasSize(1);
+    assertThat(cli.runOk("service", "ps", "t_web", "-q").lines()).hasSize(1);
     assertThat(cli.runOk("image", "outdated")).contains("it depends on service s_web");
+    cli.runOk("apply", "-f", "a.yml", "-s", "t", "--wait");
+    assertThat(digests()).containsOnly(digest(1));
+
+    push(3);
+    check();
+    check();
+    assertThat(digests()).containsOnly(digest(3));
   }
 
   @Test
