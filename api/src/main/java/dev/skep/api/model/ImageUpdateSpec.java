@@ -43,7 +43,7 @@ public record ImageUpdateSpec(
     }
   }
 
-  /** Returns the policy for a service that sets no failure action. Nobody watches its updates. */
+  /** Returns the policy for a service that sets no failure action. Its updates are unattended. */
   public ServiceSpec.UpdatePolicy withDefaultAction(ServiceSpec.UpdatePolicy update) {
     return mode == Mode.NOTIFY
         ? update
