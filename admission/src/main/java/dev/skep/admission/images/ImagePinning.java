@@ -151,7 +151,7 @@ public record ImagePinning(ResolveImageMode mode, Map<String, ResolvedImage> res
 
   /**
    * Returns the platforms to use when the image digest is unchanged. Discovering new platforms must
-   * not by itself cause tasks to be replaced. A single platform can come from an earlier file.
+   * not cause tasks to be replaced. A single platform can come from an earlier file.
    */
   private static List<String> platforms(List<String> current, List<String> resolved) {
     return current.size() != 1 || resolved.isEmpty() ? current : resolved;

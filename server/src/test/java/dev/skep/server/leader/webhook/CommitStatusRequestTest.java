@@ -36,7 +36,7 @@ class CommitStatusRequestTest {
     "ssh://git@ssh.github.com:443/acme/shop.git, '', https://api.github.com/repos/acme/shop",
     "https://github.acme.test/acme/shop/, '', https://github.acme.test/api/v3/repos/acme/shop",
     "git@gitlab.com:acme/ops/shop.git, '', https://gitlab.com/api/v4/projects/acme%2Fops%2Fshop",
-    "https://gitlab.test/root/acme/shop.git, https://gitlab.test/root/api/v4/, https://gitlab.test/root/api/v4/projects/acme%2Fshop",
+    "https://gitlab.test/code/acme/shop.git, https://gitlab.test/code/api/v4/, https://gitlab.test/code/api/v4/projects/acme%2Fshop",
     "http://git.test:3000/sub/acme/gitlab.git, '', http://git.test:3000/sub/api/v1/repos/acme/gitlab",
     "ssh://git@git.test:2222/acme/shop.git, '', https://git.test/api/v1/repos/acme/shop"
   })
