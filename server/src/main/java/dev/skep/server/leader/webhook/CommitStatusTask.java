@@ -4,6 +4,7 @@ import dev.skep.admission.gitsync.StatusAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.CommitStatus;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Secret;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -93,6 +94,28 @@ public final class CommitStatusTask implements LeaderTask<Id>, AutoCloseable {
     }
   }
 
+  /** Returns the last status of each commit that the server may show as pending. */
+  private static List<CommitStatus> pendingCommits(GitSource source) {
+    return source.statuses().stream()
+        .filter(it -> it.outcome() == RolloutOutcome.PROGRESSING || !source.reported().contains(it))
+        .map(it ->
+            it.outcome() == RolloutOutcome.PROGRESSING
+                ? new CommitStatus(it.commit(), it.sync(), RolloutOutcome.SUPERSEDED, "")
+                : it)
+        .toList();
+  }
+
+  private record Pending(GitSource source, Optional<String> token) {
+    boolean hasReceiverOf(GitSource current) {
+      return source.spec().url().equals(current.spec().url())
+          && contextOf(source).equals(contextOf(current));
+    }
+
+    private static String contextOf(GitSource source) {
+      return Objects.requireNonNull(source.spec().reportStatus()).context();
+    }
+  }
+
   private final class Reporter implements Activity {
     private final Id id;
     private final TermContext context;
@@ -100,6 +123,9 @@ public final class CommitStatusTask implements LeaderTask<Id>, AutoCloseable {
 
     /** The settings of the failed requests. A change may fix them. */
     private List<Object> inputs = List.of();
+
+    /** The source as last seen with a pending status, and its token, which is deleted with it. */
+    private @Nullable Pending pending;
 
     Reporter(Id id, TermContext context) {
       this.id = id;
@@ -110,7 +136,13 @@ public final class CommitStatusTask implements LeaderTask<Id>, AutoCloseable {
     public NextStep step() throws InterruptedException {
       ClusterState state = context.state();
       @Nullable GitSource source = state.gitSource(id).orElse(null);
-      if (source == null || source.unreported().isEmpty()) {
+      if (source == null || source.spec().reportStatus() == null) {
+        return NextStep.ON_CHANGE;
+      } else if (pending != null && !pending.hasReceiverOf(source)) {
+        cleanUp();
+      }
+      pending = pendingCommits(source).isEmpty() ? null : new Pending(source, readToken(source));
+      if (source.unreported().isEmpty()) {
         return NextStep.ON_CHANGE;
       }
       List<Object> current =
@@ -132,8 +164,20 @@ public final class CommitStatusTask implements LeaderTask<Id>, AutoCloseable {
       return NextStep.NOW;
     }
 
+    /** Ends the pending statuses that the source no longer reports, with one attempt for each. */
+    @Override
+    public void cleanUp() throws InterruptedException {
+      Pending last = pending;
+      pending = null;
+      if (last != null) {
+        for (CommitStatus status : pendingCommits(last.source())) {
+          send(last.source(), last.token(), status);
+        }
+      }
+    }
+
     private void report(GitSource source, CommitStatus status) throws InterruptedException {
-      DeliveryResult result = send(source, status);
+      DeliveryResult result = send(source, readToken(source), status);
       boolean rejected = result instanceof DeliveryResult.Rejected;
       String problem =
           result.problem().isEmpty() ? "" : "cannot report commit statuses: " + result.problem();
@@ -148,18 +192,20 @@ public final class CommitStatusTask implements LeaderTask<Id>, AutoCloseable {
       }
     }
 
-    private DeliveryResult send(GitSource source, CommitStatus status) throws InterruptedException {
-      String name = source.spec().statusToken();
-      Optional<String> token =
-          context
-              .cluster()
-              .readSecret(name)
-              .flatMap(SecretText::of)
-              .filter(it -> it.matches("\\p{Graph}+"));
+    private Optional<String> readToken(GitSource source) {
+      return context
+          .cluster()
+          .readSecret(source.spec().statusToken())
+          .flatMap(SecretText::of)
+          .filter(it -> it.matches("\\p{Graph}+"));
+    }
+
+    private DeliveryResult send(GitSource source, Optional<String> token, CommitStatus status)
+        throws InterruptedException {
       if (token.isEmpty()) {
         return new DeliveryResult.Rejected(
             "secret %1$s does not exist or is not a token; store one with 'skep secret create' or 'skep secret update'"
-                .formatted(name));
+                .formatted(source.spec().statusToken()));
       }
       CommitStatusRequest request =
           new CommitStatusRequest(
