@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ChangeRisk;
+import dev.skep.api.model.ImageUpdateSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -53,6 +54,30 @@ public final class HeldImages {
       }
     }
     return desired.withServices(specs);
+  }
+
+  /**
+   * Warns if the update of a single service takes a digest that an apply would not. The request
+   * names the digest, so one that the Docker CLI has resolved looks like one that a user chose.
+   */
+  public static void warnIfOverridden(
+      ClusterState state, TransactionBuilder tx, Service service, ServiceSpec desired) {
+    ImageName live = state.spec(service.id()).orElseThrow().image();
+    ImageName next = desired.image();
+    ImageUpdateSpec settings = desired.imageUpdate();
+    if (settings == null
+        || !next.isPinned()
+        || next.equals(live)
+        || !next.tagged().equals(live.tagged())) {
+      return;
+    }
+    TagGroup.of(state, service)
+        .flatMap(group -> group.hold(settings, next.digest(), tx.request().receivedAt()))
+        .map(hold ->
+            "service %s takes digest %s although %s; only 'skep apply' respects its image_update settings"
+                .formatted(desired.name(), ImageName.abbreviate(next.digest()), hold.reason()))
+        .ifPresent(
+            text -> tx.warn(new AdmissionWarning(ChangeRisk.IMAGE_UPDATE_FORCED, text, false)));
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.diff.Removals;
+import dev.skep.admission.images.HeldImages;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
@@ -101,6 +102,7 @@ public final class ServiceAdmission {
       tx.warn(new AdmissionWarning(ChangeRisk.NO_EFFECT, message, false));
     }
     List<FieldChange> fields = FieldDiff.changed(state, service, spec, null);
+    HeldImages.warnIfOverridden(state, tx, service, spec);
     ServiceWriter.revise(state, tx, service, spec, fields);
     if (!spec.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);

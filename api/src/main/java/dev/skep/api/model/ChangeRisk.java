@@ -18,6 +18,8 @@ public enum ChangeRisk {
   HOST_SHARED("A route shares its host with another stack or the dashboard."),
   HOST_SUSPENDED("The host of a route is suspended, so clients get its maintenance page."),
   IMAGE_UNAVAILABLE("A node may lack the image of a service."),
+  IMAGE_UPDATE_FORCED(
+      "A service that follows its tag takes a digest before its settings allow it."),
   IMAGE_UPDATE_HELD("A service that follows its tag keeps its digest, although the tag has moved."),
   JOB_AFFECTED("A job runs again, or uses a volume that changes."),
   MANAGED_ELSEWHERE("A Git source or the next apply reverts the change."),

@@ -90,6 +90,16 @@ class StackOrderAndTagsTest {
   }
 
   @Test
+  void notifyModeKeepsTheDefaultFailureAction() {
+    String file =
+        "services: {a: {image: a, pull_policy: daily, x-skep: {image_update: {mode: notify}}}}";
+
+    assertThat(services(file).values())
+        .extracting(spec -> spec.update().onFailure())
+        .containsExactly(FailureAction.PAUSE);
+  }
+
+  @Test
   void settingsApplyToTheServicesAndStepsThatShareTheImage() {
     Map<String, ServiceSpec> services =
         services(

@@ -8,10 +8,14 @@ import dev.skep.admission.images.TagObservation;
 import dev.skep.admission.stack.ImageUpdateAdmission;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.util.Futures;
+import dev.skep.server.GitServer;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.tag.ImageUpdateTask;
 import dev.skep.server.leader.tag.TagChecker;
+import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.images.DigestResolver;
 import dev.skep.server.ops.images.FakeImageResolver;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -297,6 +301,101 @@ class CliImageUpdateTest {
     try (LeaderTaskRunner _ =
         cli.manager().run(new ImageUpdateTask(registry, cli.manager().clock()))) {
       await().untilAsserted(() -> assertThat(digests()).containsOnly(digest(2)));
+    }
+  }
+
+  @Test
+  void updateOfOneServiceWarnsThatItOverridesTheSettings() throws IOException {
+    apply("min_age: 1d");
+    push(2);
+
+    assertThat(cli.skep("service", "update", "-d", "--image", APP, "s_web").err())
+        .contains("takes digest 222222222222 although that digest reaches its minimum age");
+  }
+
+  @Test
+  void pausedUpdateOfAUserHoldsANewDigest() throws Exception {
+    apply("");
+    cli.manager().breakImage(APP + "@" + digest(1));
+    cli.skep("service", "update", "--update-failure-action=pause", "--env-add=A=1", "s_web");
+    push(2);
+    check();
+
+    assertThat(digests()).containsOnly(digest(1));
+    assertThat(cli.runOk("image", "outdated")).contains("another change is paused");
+  }
+
+  @Test
+  void digestWithoutAnImageForTheNodesIsNotTaken() throws Exception {
+    apply("");
+    registry.push(APP, digest(2), "linux/s390x");
+    check();
+
+    assertThat(digests()).containsOnly(digest(1));
+    assertThat(cli.runOk("status")).contains("it has no image for linux/amd64");
+  }
+
+  @Test
+  void waitingUpdateIsNoRollbackTarget() throws Exception {
+    apply("");
+    cli.manager().breakImage(APP + "@" + digest(2));
+    push(2);
+    check();
+    push(3);
+    check();
+    cli.runOk("service", "rollback", "s_worker");
+
+    assertThat(digests()).containsExactly(digest(3), digest(1));
+  }
+
+  @Test
+  void migrationDoesNotReturnToAnEarlierDigest() throws Exception {
+    cli.write(
+        "compose.yml",
+        STACK
+                .formatted("")
+                .replace(
+                    "  web:\n",
+                    "  web:\n    depends_on: {migrate: {condition: service_completed_successfully}}\n")
+            + "  migrate: {image: '%s', restart: 'no'}\n".formatted(APP));
+    cli.runOk("apply", "-f", "compose.yml", "-s", "s");
+    cli.manager().completeRunningTasks("s_migrate");
+    cli.runOk("wait", "stack", "s", "--timeout=1m");
+    push(2);
+    cli.runOk("image", "update", "-d", "s_web");
+    cli.revision();
+    cli.manager().breakImage(APP + "@" + digest(2));
+    cli.manager().completeRunningTasks("s_migrate");
+    check();
+    check();
+
+    assertThat(digests()).containsExactly(digest(2), digest(1), digest(1));
+  }
+
+  @Test
+  void suspendedSourceHoldsADigestAndSelfHealingKeepsItsRollback() throws Exception {
+    InMemoryManager manager = cli.manager();
+    GitSyncTask sync =
+        new GitSyncTask(
+            cluster ->
+                new ManifestSynchronizer(cluster, new GitClient(), resolver, manager.auditLog()),
+            manager.clock());
+    try (GitServer server = new GitServer(directory.resolve("git"));
+        LeaderTaskRunner _ = manager.run(sync)) {
+      GitServer.Repository repository = server.create("deploy");
+      repository.write("s/compose.yml", STACK.formatted("")).push("Deploy");
+      cli.runOk("git", "add", "prod", repository.httpUrl(), "--self-heal", "--timeout=30s");
+      cli.runOk("git", "suspend", "prod");
+      push(2);
+      check();
+      assertThat(cli.runOk("image", "outdated")).contains("Git source prod is suspended");
+
+      cli.runOk("git", "resume", "prod");
+      check();
+      assertThat(digests()).containsOnly(digest(2));
+      cli.runOk("stack", "rollback", "s", "--wait");
+      cli.runOk("git", "sync", "prod");
+      assertThat(digests()).containsOnly(digest(1));
     }
   }
 }

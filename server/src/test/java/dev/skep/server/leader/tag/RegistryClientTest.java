@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import dev.skep.admission.images.TagGroup;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -49,6 +50,7 @@ class RegistryClientTest {
   private final Map<String, String> manifests = new ConcurrentHashMap<>();
   private volatile String latest = digest('1');
   private volatile int failure;
+  private volatile String redirect = "";
   private volatile Instant now = Instant.EPOCH;
   @AutoClose private final TestLeader leader = new TestLeader();
   private TlsReceiver server;
@@ -81,7 +83,14 @@ class RegistryClientTest {
     String path = exchange.getRequestURI().getPath();
     String authorization = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
     String reference = path.substring(path.lastIndexOf('/') + 1);
-    if (path.equals("/token")) {
+    if (path.equals("/token") && authorization.equals("Basic Ym9iOm90aGVy")) {
+      respond(exchange, 200, "{\"access_token\": \"limited\"}");
+    } else if (authorization.equals("Bearer limited")) {
+      respond(exchange, 404, "");
+    } else if (authorization.equals("Bearer granted") && !redirect.isEmpty()) {
+      exchange.getResponseHeaders().add("Location", redirect);
+      respond(exchange, 307, "");
+    } else if (path.equals("/token")) {
       boolean valid =
           authorization.equals("Basic YW5uOmh1bnRlcjI=")
               && exchange
@@ -121,6 +130,32 @@ class RegistryClientTest {
   void lookupIsOneHeadRequestWithAToken() throws Exception {
     assertThat(lookUp()).isEqualTo(digest('1'));
     assertThat(requests).containsExactly("HEAD 1");
+  }
+
+  @Test
+  void nextLoginIsTriedIfTheRegistryHidesTheTagFromOne() throws Exception {
+    RegistryCredentials other =
+        new RegistryCredentials(
+            Bytes.utf8(RegistryAuth.of("bob", "other").toHeader(RegistryName.DOCKER_HUB)),
+            "another login");
+
+    assertThat(client.digest(tag, List.of(other, LOGIN))).isEqualTo(digest('1'));
+  }
+
+  @Test
+  void redirectToAnotherServerHasNoCredentials() throws Exception {
+    HttpHandler storage =
+        exchange -> {
+          requests.add("credentials: " + exchange.getRequestHeaders().getFirst("Authorization"));
+          exchange.getResponseHeaders().add("Docker-Content-Digest", latest);
+          respond(exchange, 200, "");
+        };
+    try (TlsReceiver other = TlsReceiver.named(0, "127.0.0.1", storage)) {
+      redirect = other.address() + "/manifest";
+      lookUp();
+    }
+
+    assertThat(requests).containsExactly("credentials: null");
   }
 
   @Test

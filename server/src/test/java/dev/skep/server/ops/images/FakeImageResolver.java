@@ -11,8 +11,11 @@ import dev.skep.server.leader.tag.TagRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A fake engine and registry that store only image names, digests and platforms. */
 public final class FakeImageResolver implements ImageResolver, TagRegistry {
@@ -70,6 +73,13 @@ public final class FakeImageResolver implements ImageResolver, TagRegistry {
   @Override
   public String digest(ImageName tag, List<RegistryCredentials> logins) throws RuntimeFailure {
     return resolveWithAny(tag.toString(), logins).digest();
+  }
+
+  @Override
+  public Map<String, Set<String>> manifests(ImageName pinned, List<RegistryCredentials> logins) {
+    return Stream.ofNullable(registry.get(pinned.repository() + "@" + pinned.digest()))
+        .flatMap(image -> image.platforms().stream())
+        .collect(Collectors.toMap(platform -> platform, _ -> Set.of(pinned.digest())));
   }
 
   /** Accepts only the password {@code hunter2}. */
