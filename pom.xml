@@ -56,6 +56,7 @@
     <jagged.version>1.0.0</jagged.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jgit.version>7.8.1.202611041320-r</jgit.version>
+    <jose4j.version>0.9.6</jose4j.version>
     <jline.version>4.6.0</jline.version>
     <jmh.version>1.37</jmh.version>
     <jna.version>5.18.1</jna.version>
@@ -158,6 +159,7 @@
       <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-framework</artifactId><version>${jagged.version}</version></dependency>
       <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-x25519</artifactId><version>${jagged.version}</version></dependency>
       <dependency><groupId>org.shredzone.acme4j</groupId><artifactId>acme4j-client</artifactId><version>${acme4j.version}</version></dependency>
+      <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><version>${jose4j.version}</version></dependency>
       <dependency><groupId>org.eclipse.jgit</groupId><artifactId>org.eclipse.jgit</artifactId><version>${jgit.version}</version></dependency>
       <dependency><groupId>org.eclipse.jgit</groupId><artifactId>org.eclipse.jgit.ssh.apache</artifactId><version>${jgit.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>

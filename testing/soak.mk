@@ -3,7 +3,7 @@
 SOAK_GROUPS = store simulation hosts data release
 SOAK_store = kill power damage damage-stale
 SOAK_simulation = simulation simulation-features mutations fuzz
-SOAK_hosts = $(addprefix share-,$(shell seq 15)) core engine-installed engine-newest pressure compose transcripts ipvs
+SOAK_hosts = $(addprefix share-,$(shell seq 15)) core engine-installed engine-newest pressure compose transcripts keycloak ipvs
 SOAK_data = moves failovers-ext4 failovers-xfs replication chaos endurance
 SOAK_release = package install guest
 
@@ -60,6 +60,9 @@ soak-compose: require-root ### Compare skep with Docker Compose, and run ten Com
 
 soak-transcripts: require-root ### Replay users' Swarm sessions on three hosts with the docker CLI
 	@$(SELECT) --tests=TranscriptIT
+
+soak-keycloak: ### Sign in with Keycloak, a browser, and the CLI
+	@$(SELECT) --tests=KeycloakIT
 
 soak-ipvs: require-root ### Run all data plane tests in a virtual machine with IPVS
 	@$(SELECT) --tests=GuestIT -Dskep.guest.all=true

@@ -2658,6 +2658,51 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/TokenViewRevocation" }
         default: { $ref: "#/components/responses/Error" }
+  /logout:
+    post:
+      tags: [tokens]
+      operationId: endSession
+      summary: End the client's own session
+      responses:
+        "200":
+          description: The session has ended.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/IdentityView" }
+        default: { $ref: "#/components/responses/Error" }
+  /identityproviders:
+    get:
+      tags: [tokens]
+      operationId: listIdentityProviders
+      summary: List identity providers
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The list of identity providers.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/IdentityProviderView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /identityproviders/{ref}:
+    get:
+      tags: [tokens]
+      operationId: inspectIdentityProvider
+      summary: Inspect an identity provider
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The ID, unique ID prefix, or name of the identity provider.
+          schema: { type: string }
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The identity provider.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/IdentityProviderView" }
+        default: { $ref: "#/components/responses/Error" }
   /audit:
     get:
       tags: [audit]
@@ -4804,6 +4849,65 @@ components:
             The client's rights: `role` (`VIEWER`, `DEPLOYER` or `ADMIN`), the patterns of the `stacks` that a deployer
             manages, its `grants`, such as `BIND_MOUNTS`, the `domains` to which its routes are limited, and its
             `quota` if one is set.
+        session:
+          $ref: "#/components/schemas/SessionView"
+          description: The origin of the client's session. Absent unless it has signed in with an identity provider.
+    SessionView:
+      description: The origin of a session.
+      type: object
+      required: [token, issuer, subject, rule, renewable, expiresAt]
+      properties:
+        token:
+          type: string
+          description: The name under which the session is listed and revoked.
+        issuer:
+          type: string
+          description: The provider's URL, which identifies the user together with the subject.
+        subject:
+          type: string
+          description: The `sub` claim.
+        rule:
+          type: string
+          description: The name of the rule that has matched.
+        claims:
+          type: object
+          additionalProperties: { type: string }
+          description: The value with which each condition of the rule was met.
+        renewable:
+          type: boolean
+          description: Whether the managers renew the session through the provider.
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the session ends unless it is renewed.
+    IdentityProviderView:
+      description: An OpenID Connect provider.
+      type: object
+      required: [id, name, spec, createdAt, sessions, login]
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        labels:
+          type: object
+          additionalProperties: { type: string }
+        spec:
+          type: object
+          description: The `spec` of the provider's manifest.
+        createdAt:
+          type: string
+          format: date-time
+        sessions:
+          type: integer
+          format: int64
+          description: The number of valid sessions.
+        login:
+          type: string
+          description: The arguments with which `skep login` finds and verifies the managers.
+        problem:
+          type: string
+          description: Why sessions cannot be renewed. Empty if they can.
     SwarmReconnectRequest:
       description: A request to reconnect this node after its own address or that of the managers has changed.
       type: object
@@ -6177,6 +6281,9 @@ components:
           type: string
           format: date-time
           description: The time from which the token is rejected. Absent if the token does not expire.
+        session:
+          $ref: "#/components/schemas/SessionView"
+          description: The origin of a session. Absent if an administrator has created the token.
     TokenViewCreateRequest:
       description: A request to create an access token.
       type: object

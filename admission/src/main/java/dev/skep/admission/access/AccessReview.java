@@ -110,7 +110,10 @@ public final class AccessReview {
         tokens.stream()
             // The usage belongs to the stacks, whatever else the tokens permit.
             .filter(token -> token.access().stacks().equals(access.stacks()))
-            .min(Comparator.comparing(Resource::id));
+            // The oldest one stays the same when a pipeline signs in concurrently.
+            .min(
+                Comparator.comparing((Token it) -> it.meta().createdAt())
+                    .thenComparing(Resource::id));
     List<String> stacks = writtenStacks(tx);
     Predicate<Access> sharesStack =
         other -> !other.isAdmin() && stacks.stream().anyMatch(other::manages);

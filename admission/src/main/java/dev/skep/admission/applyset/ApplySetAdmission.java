@@ -26,6 +26,7 @@ import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredFloatingAddress;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.intent.DesiredIdentityProvider;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNode;
@@ -162,6 +163,7 @@ public final class ApplySetAdmission {
       case StandalonePayload payload -> objects.apply(payload, staged);
       case DesiredPolicy policy -> objects.apply(policy);
       case DesiredNotification notification -> objects.apply(notification);
+      case DesiredIdentityProvider provider -> objects.apply(provider);
       case DesiredGitSource source -> objects.apply(source);
       case DesiredBackup backup -> members.claim(BackupRules.apply(state, tx, backup));
       case DesiredIngress ingress -> objects.apply(ingress);

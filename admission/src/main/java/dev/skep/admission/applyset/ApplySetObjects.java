@@ -8,6 +8,7 @@ import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.intent.DesiredIdentityProvider;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredNotification;
@@ -17,6 +18,7 @@ import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
@@ -31,6 +33,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.json.JsonWriter;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,6 +106,31 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
         before.spec().equals(after.spec())
             ? after
             : after.withProblem("").withHeartbeatProblem(""));
+  }
+
+  /** Creates or updates an identity provider. */
+  void apply(DesiredIdentityProvider desired) {
+    if (ObjectLookup.findByName(state, Kind.IDENTITYPROVIDER, desired.name()).orElse(null)
+        instanceof IdentityProvider before) {
+      IdentityProvider after =
+          before.withMeta(before.meta().withLabels(desired.labels())).withSpec(desired.spec());
+      members.claim(after);
+      tx.updateIfChanged(before, after);
+      return;
+    }
+    if (Stream.concat(state.identityProviders(), tx.written(IdentityProvider.class))
+            .map(IdentityProvider::id)
+            .distinct()
+            .count()
+        >= IdentityProvider.MAX_PROVIDERS) {
+      throw Rejection.failedPrecondition(
+          "a cluster can have at most %d identity providers; delete one first"
+              .formatted(IdentityProvider.MAX_PROVIDERS));
+    }
+    Metadata meta = tx.newMetadata(Kind.IDENTITYPROVIDER, desired.name(), desired.labels());
+    IdentityProvider created = new IdentityProvider(meta, desired.spec(), "");
+    members.claim(created);
+    tx.create(created, FieldDiff.created(created));
   }
 
   /** Creates or updates a Git source. Its status is preserved. */

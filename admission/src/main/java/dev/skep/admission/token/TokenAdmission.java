@@ -7,6 +7,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.access.Tokens;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
@@ -15,7 +16,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
-import dev.skep.api.wire.rest.AuditRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,7 +59,8 @@ public final class TokenAdmission {
           "token %s already exists; choose another name, or run 'skep token revoke %s' first"
               .formatted(desired.name(), desired.name()));
     }
-    if (existing.isEmpty() && state.count(Kind.TOKEN) >= MAX_TOKENS) {
+    if (existing.isEmpty()
+        && state.tokens().filter(token -> token.session() == null).count() >= MAX_TOKENS) {
       throw Rejection.failedPrecondition(
           "a cluster can have at most "
               + MAX_TOKENS
@@ -86,7 +87,11 @@ public final class TokenAdmission {
   public static AdmittedRequest revoke(ClusterState state, Request request, String name) {
     Token token = find(state, name).orElseThrow(() -> ObjectLookup.notFound(Kind.TOKEN, name));
     TransactionBuilder tx = new TransactionBuilder(request, "token revoke");
-    delete(tx.event(token, EventReason.TOKEN_REVOKED, "revoked"), token);
+    if (token.session() == null) {
+      delete(tx.event(token, EventReason.TOKEN_REVOKED, "revoked"), token);
+    } else {
+      SessionAdmission.end(tx, token, "it was revoked");
+    }
     return tx.build();
   }
 
@@ -107,15 +112,14 @@ public final class TokenAdmission {
   private static List<Token> descendants(ClusterState state, Token root) {
     List<Token> others =
         state
-            .resources(Kind.TOKEN)
-            .map(Token.class::cast)
-            .filter(token -> !token.id().equals(root.id()))
+            .tokens()
+            .filter(token -> token.session() == null && !token.id().equals(root.id()))
             .sorted(Comparator.comparing(token -> token.meta().name()))
             .collect(Collectors.toCollection(ArrayList::new));
     List<Token> found = new ArrayList<>(List.of(root));
     for (int i = 0; i < found.size(); i++) {
       Metadata creator = found.get(i).meta();
-      String principal = AuditRecord.TOKEN_PREFIX + creator.name();
+      String principal = Tokens.userOf(found.get(i));
       // An older token was created by an earlier token with the same name.
       Predicate<Token> isChild =
           token ->
@@ -131,7 +135,7 @@ public final class TokenAdmission {
    * Deletes a token at any version. A deployer's requests increment the version, so with a
    * precondition, a stream of requests could prevent the revocation.
    */
-  private static void delete(TransactionBuilder tx, Token token) {
+  static void delete(TransactionBuilder tx, Token token) {
     tx.mutate(new Mutation.Delete(Kind.TOKEN, token.id()));
     tx.reportChange(token, ObjectChange.Action.REMOVED);
   }

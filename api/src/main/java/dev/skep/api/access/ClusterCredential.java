@@ -3,6 +3,7 @@ package dev.skep.api.access;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
@@ -34,6 +35,7 @@ public record ClusterCredential(String user, String secret) {
             Kind.BACKUP,
             Kind.GITSOURCE,
             Kind.NOTIFICATION,
+            Kind.IDENTITYPROVIDER,
             Kind.FLOATINGADDRESS)
         .flatMap(state::resources);
   }
@@ -47,6 +49,7 @@ public record ClusterCredential(String user, String secret) {
       case ScheduledBackup it -> of("backup " + name, it.spec().repository().secrets().values());
       case GitSource it -> of("Git source " + name, it.spec().secrets());
       case Notification it -> of("notification " + name, it.spec().secrets());
+      case IdentityProvider it -> of("identity provider " + name, it.spec().secrets());
       case FloatingAddress it -> of("floating address " + name, it.spec().secrets());
       default -> Stream.empty();
     };

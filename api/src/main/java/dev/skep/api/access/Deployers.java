@@ -2,6 +2,7 @@ package dev.skep.api.access;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -10,7 +11,6 @@ import dev.skep.api.model.Token;
 import dev.skep.api.state.CapacityLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +29,9 @@ public record Deployers(ClusterState state, Service service, List<Access> rights
   }
 
   /**
-   * Finds the tokens and Git sources that manage a service's stack. The deployer that wrote the
-   * spec is included even after its token has ended, because its containers keep running.
+   * Finds the tokens, sign-in rules and Git sources that manage a service's stack. The deployer
+   * that wrote the spec is included even after its token has ended, because its containers keep
+   * running.
    */
   public static Deployers of(ClusterState state, Service service) {
     Stream<Access> author =
@@ -39,11 +40,12 @@ public record Deployers(ClusterState state, Service service, List<Access> rights
             .flatMap(revision -> Stream.ofNullable(revision.deployer()))
             .limit(1);
     Stream<Access> tokens =
-        state
-            .resources(Kind.TOKEN)
-            .map(Token.class::cast)
-            .filter(token -> !token.isExpired(state.time()))
-            .map(Token::access);
+        Stream.concat(
+            state.tokens().filter(token -> !token.isExpired(state.time())).map(Token::access),
+            state
+                .identityProviders()
+                .flatMap(provider -> provider.spec().rules().stream())
+                .map(IdentityProvider.Rule::access));
     Stream<Access> sources = state.gitSources().map(source -> source.spec().access());
     String stack = Stack.nameIn(service.meta().labels());
     return new Deployers(

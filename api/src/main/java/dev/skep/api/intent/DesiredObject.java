@@ -8,6 +8,7 @@ public sealed interface DesiredObject
         StandalonePayload,
         DesiredPolicy,
         DesiredNotification,
+        DesiredIdentityProvider,
         DesiredGitSource,
         DesiredBackup,
         DesiredIngress,

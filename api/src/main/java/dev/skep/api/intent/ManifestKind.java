@@ -21,6 +21,7 @@ public enum ManifestKind {
   CONFIG("Config", Kind.CONFIG),
   POLICY("Policy", Kind.POLICY),
   NOTIFICATION("Notification", Kind.NOTIFICATION, Trait.CONFIDENTIAL),
+  IDENTITYPROVIDER("IdentityProvider", Kind.IDENTITYPROVIDER),
   GITSOURCE("GitSource", Kind.GITSOURCE, Trait.HEALTH),
   BACKUP("Backup", Kind.BACKUP, Trait.HEALTH),
   INGRESS("Ingress", Kind.INGRESS, Trait.SINGLETON),

@@ -39,7 +39,8 @@ import java.util.Set;
   @Type(value = AcmeAccount.class, name = "acme-account"),
   @Type(value = ScheduledBackup.class, name = "backup"),
   @Type(value = VolumeCleanup.class, name = "volume-cleanup"),
-  @Type(value = FloatingAddress.class, name = "floating-address")
+  @Type(value = FloatingAddress.class, name = "floating-address"),
+  @Type(value = IdentityProvider.class, name = "identity-provider")
 })
 public sealed interface Resource
     permits Cluster,
@@ -65,7 +66,8 @@ public sealed interface Resource
         AcmeAccount,
         ScheduledBackup,
         VolumeCleanup,
-        FloatingAddress {
+        FloatingAddress,
+        IdentityProvider {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -106,6 +108,7 @@ public sealed interface Resource
       case ScheduledBackup ignored -> Kind.BACKUP;
       case VolumeCleanup ignored -> Kind.VOLUME_CLEANUP;
       case FloatingAddress ignored -> Kind.FLOATINGADDRESS;
+      case IdentityProvider ignored -> Kind.IDENTITYPROVIDER;
     };
   }
 
@@ -150,6 +153,7 @@ public sealed interface Resource
       case ScheduledBackup backup -> backup.withMeta(newMeta);
       case VolumeCleanup cleanup -> cleanup.withMeta(newMeta);
       case FloatingAddress address -> address.withMeta(newMeta);
+      case IdentityProvider provider -> provider.withMeta(newMeta);
     };
   }
 }

@@ -9,6 +9,7 @@ import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -28,6 +29,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import dev.skep.api.state.index.AddressBlock;
@@ -367,6 +369,27 @@ public final class ClusterState {
    */
   public boolean awaitsNode(Task task) {
     return task.slotNode() != null && node(task.slotNode()).filter(Node::isDown).isPresent();
+  }
+
+  /** Returns the identity provider with the given ID. */
+  public Optional<IdentityProvider> identityProvider(Id id) {
+    return find(Kind.IDENTITYPROVIDER, id, IdentityProvider.class);
+  }
+
+  /** Returns all identity providers, sorted by name. */
+  public Stream<IdentityProvider> identityProviders() {
+    return findAll(Kind.IDENTITYPROVIDER, IdentityProvider.class)
+        .sorted(Comparator.comparing(provider -> provider.meta().name()));
+  }
+
+  /** Returns the token with the given ID, which may have expired. */
+  public Optional<Token> token(Id id) {
+    return find(Kind.TOKEN, id, Token.class);
+  }
+
+  /** Returns all tokens, including sessions and expired tokens. */
+  public Stream<Token> tokens() {
+    return findAll(Kind.TOKEN, Token.class);
   }
 
   /** Returns the proxy's settings, or the defaults if the cluster has no Ingress. */

@@ -32,7 +32,9 @@ public enum Kind {
   @SinceLevel(2)
   FLOATINGADDRESS,
   @SinceLevel(2)
-  ROUTE_SUSPENSION;
+  ROUTE_SUSPENSION,
+  @SinceLevel(2)
+  IDENTITYPROVIDER;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

@@ -3,6 +3,7 @@ package dev.skep.cli.client;
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
+import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DaemonInfo;
@@ -18,7 +19,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Client for the native API of skepd. All methods throw {@link DaemonException} on failure. */
@@ -332,5 +335,16 @@ public final class DaemonClient {
     } catch (DaemonException e) {
       return new TaskFailureView(task.error(), "", List.of(), "no details: " + e.error().message());
     }
+  }
+
+  /** Returns a client without credentials for one manager, which it verifies against a CA pin. */
+  public static DaemonClient anonymous(DaemonHost.Https host, String caPin) {
+    RemoteManager manager =
+        new RemoteManager(
+            host.address(), Optional.empty(), ClusterTrustManager.forPin(caPin), Optional.empty());
+    return new DaemonClient(
+        new DaemonTarget(List.of(host), Optional.empty(), Map.of()),
+        new TlsConnector(manager, REQUEST_TIMEOUT),
+        RequestExecutor::sleepBeforeRetry);
   }
 }

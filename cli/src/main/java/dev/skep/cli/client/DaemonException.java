@@ -20,7 +20,7 @@ public final class DaemonException extends RuntimeException {
   /**
    * Error code used when the server's CA does not match the token, which was therefore not sent.
    */
-  static final String WRONG_CLUSTER = "wrong-cluster";
+  public static final String WRONG_CLUSTER = "wrong-cluster";
 
   private final transient ErrorResponse error;
 

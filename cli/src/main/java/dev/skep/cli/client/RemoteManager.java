@@ -11,9 +11,10 @@ import javax.net.ssl.TrustManager;
  * A manager on another host, with the TLS settings for connecting to it.
  *
  * @param address the address of the manager's API, as host:port
- * @param keys provides this node's certificate; empty if the client uses a token
+ * @param keys provides this node's certificate; empty if the client is a user
  * @param trust trusts only the managers of one cluster
- * @param token the access token to send with each request; empty if the client is a node
+ * @param token the access token to send with each request; empty if the client is a node, or signs
+ *     in
  */
 public record RemoteManager(
     String address,

@@ -54,7 +54,7 @@ final class TlsConnector implements Connector {
       throw DaemonException.rejected(
           host.url()
               + " requires an access token; set SKEP_TOKEN, or store one with 'skep context create"
-              + " --token-stdin'");
+              + " --token-stdin' or 'skep login'");
     }
     return new TlsConnector(RemoteManager.withToken(host.address(), token.get()), timeout);
   }
@@ -146,7 +146,7 @@ final class TlsConnector implements Connector {
           null);
       // Shell completion has a shorter timeout than either.
       Duration limit =
-          manager.token().isPresent() ? TOKEN_HANDSHAKE_TIMEOUT : RemoteManager.CONNECT_TIMEOUT;
+          manager.keys().isEmpty() ? TOKEN_HANDSHAKE_TIMEOUT : RemoteManager.CONNECT_TIMEOUT;
       return TlsChannel.connect(tls, this, limit.compareTo(timeout) < 0 ? limit : timeout, timeout);
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       throw connectFailure(e);

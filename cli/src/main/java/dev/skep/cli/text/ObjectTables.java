@@ -5,6 +5,7 @@ import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.IdentityProviderView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.OutdatedImageView;
 import dev.skep.api.wire.rest.PolicyView;
@@ -135,6 +136,19 @@ public final class ObjectTables {
             HumanDuration.since(token.createdAt(), now),
             token.createdBy(),
             expiry(token.expiresAt(), now)));
+    return table;
+  }
+
+  /** Builds the table of identity providers. */
+  public static TextTable identityProviders(List<IdentityProviderView> providers) {
+    TextTable table = TextTable.of("NAME", "ISSUER", "RULES", "SESSIONS", "PROBLEM");
+    providers.forEach(provider ->
+        table.addRow(
+            provider.name(),
+            provider.spec().at("issuer").text(),
+            String.valueOf(provider.spec().at("rules").items().size()),
+            String.valueOf(provider.sessions()),
+            provider.problem()));
     return table;
   }
 

@@ -336,6 +336,7 @@ public final class ApplySetReader {
       case SECRET, CONFIG -> Optional.of(objectDocuments.payload(document));
       case POLICY -> Optional.of(PolicyDocument.read(document));
       case NOTIFICATION -> Optional.of(NotificationDocument.read(document));
+      case IDENTITYPROVIDER -> Optional.of(IdentityProviderDocument.read(document));
       case GITSOURCE -> Optional.of(GitSourceDocument.read(document));
       case BACKUP -> Optional.of(BackupDocument.read(document));
       case INGRESS -> Optional.of(IngressDocument.read(document));

@@ -1,23 +1,17 @@
 package dev.skep.manifests.kinds;
 
 import dev.skep.api.intent.DesiredGitSource;
-import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
-import dev.skep.api.model.Quota;
 import dev.skep.api.model.StatusReporting;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Fields;
-import dev.skep.manifests.values.InvalidValueException;
-import dev.skep.manifests.values.QuotaSyntax;
 import java.net.URL;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads GitSource documents. Referenced secrets are not checked until the source is polled. */
@@ -79,7 +73,8 @@ record GitSourceDocument(Fields spec) {
         spec.texts("profiles"),
         spec.text("relativeMounts"),
         spec.text("resolveImage", defaults.resolveImage()),
-        access(),
+        // An empty list must not fall back to the admin role.
+        AccessFields.read(spec, spec.mapping().get("stacks").isPresent() ? "deployer" : "admin"),
         credentials(defaults),
         spec.texts("allowedSigners"),
         spec.text("webhookSecret"),
@@ -151,44 +146,6 @@ record GitSourceDocument(Fields spec) {
       spec.reject(key, "'" + key + "' must be between 1s and 24h");
     }
     return value;
-  }
-
-  private Access access() {
-    // An empty list must not fall back to the admin role.
-    String role =
-        spec.text("role", spec.mapping().get("stacks").isPresent() ? "deployer" : "admin");
-    try {
-      Access access =
-          new Access(
-              Access.Role.parse(role),
-              spec.texts("stacks"),
-              spec.texts("grants").stream().map(Access.Grant::parse).collect(Collectors.toSet()),
-              spec.texts("domains"),
-              quota());
-      Optional<String> quotaProblem = access.findQuotaProblem();
-      if (quotaProblem.isPresent()) {
-        spec.reject("quota", quotaProblem.get());
-        return access;
-      }
-      access
-          .findDomainProblem()
-          .ifPresentOrElse(
-              problem -> spec.reject("domains", problem),
-              () -> access.findProblem().ifPresent(problem -> spec.reject("stacks", problem)));
-      return access;
-    } catch (IllegalArgumentException e) {
-      spec.reject("grants", String.valueOf(e.getMessage()));
-      return Access.NONE;
-    }
-  }
-
-  private Quota quota() {
-    try {
-      return QuotaSyntax.parse(spec.pairs("quota"));
-    } catch (InvalidValueException e) {
-      spec.reject("quota", String.valueOf(e.getMessage()));
-      return Quota.DEFAULT;
-    }
   }
 
   private GitSourceSpec.Credentials credentials(GitSourceSpec source) {

@@ -1,5 +1,6 @@
 package dev.skep.server.audit;
 
+import dev.skep.api.access.Tokens;
 import dev.skep.api.wire.rest.AuditRecord;
 import io.netty.handler.codec.http.QueryStringEncoder;
 import java.time.Instant;
@@ -44,9 +45,7 @@ public record AuditQuery(
   }
 
   private boolean matchesRequest(AuditRecord record) {
-    return (user.isEmpty()
-            || user.equals(record.user())
-            || record.user().equals(AuditRecord.TOKEN_PREFIX + user))
+    return (user.isEmpty() || Tokens.isUser(record.user(), user))
         && (outcomes.isEmpty() || outcomes.contains(record.outcome()))
         && Stream.of(record.address(), record.request(), record.details())
             .anyMatch(text -> text.contains(search));

@@ -15,6 +15,8 @@ import dev.skep.api.model.Node;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.rest.ImageSpaceView;
+import dev.skep.api.wire.rest.SignIn;
+import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.FileAuditLog;
 import dev.skep.server.cluster.data.DataTickets;
 import dev.skep.server.cluster.membership.MemberFiles;
@@ -27,8 +29,10 @@ import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
 import dev.skep.server.gateway.DashboardServer;
+import dev.skep.server.http.SignInEndpoint;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.alert.ProblemSource;
 import dev.skep.server.leader.git.GitClient;
@@ -46,6 +50,7 @@ import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.containers.HostTunnelTarget;
 import dev.skep.server.ops.daemons.NodeApiClient;
+import dev.skep.server.ops.identity.SignInService;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.server.prometheus.MetricsHandler;
@@ -76,6 +81,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,6 +106,8 @@ final class Daemon implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
   private final TokenAuthenticator api;
+  private final Supplier<SignInEndpoint> signIn;
+  private @Nullable SignInEndpoint signInEndpoint;
   private final NodeEndpoints endpoints;
   private final Operations monitor;
   private final NodeDaemon node;
@@ -174,6 +183,7 @@ final class Daemon implements AutoCloseable {
               new MemberFiles(settings.dataDir()).lastQuorum(),
               metrics,
               random);
+      this.signIn = () -> signIn(settings.httpProxy(), auditLog);
       this.node =
           new NodeDaemon(
               new NodeEnvironment(
@@ -194,6 +204,7 @@ final class Daemon implements AutoCloseable {
                           new DashboardServer.Dependencies(
                               vertx,
                               authenticator(),
+                              signIn,
                               auditLog,
                               settings.metrics(),
                               InstantSource.system(),
@@ -331,7 +342,21 @@ final class Daemon implements AutoCloseable {
   }
 
   private void serve(HttpServerRequest request) {
-    api.handle(request);
+    if (SignIn.isPath(request.path())) {
+      signIn.get().handle(request);
+    } else {
+      api.handle(request);
+    }
+  }
+
+  /** Creates the endpoint for the first sign-in, because most clusters have no provider. */
+  private synchronized SignInEndpoint signIn(HttpProxySettings httpProxy, AuditLog auditLog) {
+    if (signInEndpoint == null) {
+      signInEndpoint =
+          new SignInEndpoint(
+              new SignInService(node::cluster, httpProxy, InstantSource.system()), auditLog);
+    }
+    return signInEndpoint;
   }
 
   private ProblemSource problems() {

@@ -4,6 +4,7 @@ import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.SignIn;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.pki.UserCredential;
@@ -13,6 +14,7 @@ import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.gateway.BrowserSessions.Session;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.HttpExchanges;
+import dev.skep.server.http.SignInEndpoint;
 import dev.skep.server.http.TokenAuthenticator;
 import io.netty.util.NetUtil;
 import io.vertx.core.Handler;
@@ -25,7 +27,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -44,13 +48,19 @@ final class BrowserGateway implements Handler<HttpServerRequest> {
       Pattern.compile("/skep/v1(?!.*/(?i:\\.|%2e){2}(?:/|$))/.*");
 
   private final TokenAuthenticator api;
+  private final Supplier<SignInEndpoint> providers;
   private final BrowserSessions sessions;
   private final AuditLog auditLog;
   private final DashboardFiles files = new DashboardFiles();
   private volatile List<String> hosts = List.of();
 
-  BrowserGateway(TokenAuthenticator api, BrowserSessions sessions, AuditLog auditLog) {
+  BrowserGateway(
+      TokenAuthenticator api,
+      Supplier<SignInEndpoint> providers,
+      BrowserSessions sessions,
+      AuditLog auditLog) {
     this.api = api;
+    this.providers = providers;
     this.sessions = sessions;
     this.auditLog = auditLog;
   }
@@ -92,6 +102,10 @@ final class BrowserGateway implements Handler<HttpServerRequest> {
       reject(request, 403, ErrorResponse.REJECTED, "cross-origin requests are not allowed");
     } else if (request.method().equals(HttpMethod.POST) && path.equals(SIGN_IN)) {
       signIn(request, browser);
+    } else if (path.endsWith(SignIn.PROVIDERS) && !api.hasIdentityProviders()) {
+      ConnectionGuard.respondAndClose(request, 200, ApiCodec.encode(Map.of("names", List.of())));
+    } else if (SignIn.isPath(path)) {
+      signInWithProvider(request, browser);
     } else {
       serveSession(request, path, browser);
     }
@@ -101,7 +115,7 @@ final class BrowserGateway implements Handler<HttpServerRequest> {
     Matcher asset = DashboardFiles.ASSET_PATH.matcher(path);
     if (asset.matches()) {
       files.send(request, asset.group("file"));
-    } else if (path.equals(SIGN_IN)) {
+    } else if (path.equals(SIGN_IN) || path.startsWith(SIGN_IN + "/")) {
       files.send(request, "sign-in.html");
     } else if (!path.equals("/")) {
       request.response().setStatusCode(404).end();
@@ -125,12 +139,37 @@ final class BrowserGateway implements Handler<HttpServerRequest> {
         credential -> {
           // This port requests no client certificates.
           AccessToken token = ((UserCredential.Bearer) credential).token();
-          // The new cookie replaces that of the browser's previous session.
-          sessionOf(browser).ifPresent(previous -> end(previous, request));
-          Session session = sessions.start(token, Authentication.principalOf(request).name());
+          Session session =
+              start(request, browser, token, Authentication.principalOf(request).name());
           audit(request, session);
-          respond(request, session.cookie(), BrowserSessions.TTL, Map.of("key", session.key()));
+          respond(request, session);
         });
+  }
+
+  /** The session's token stays on the manager, as a pasted one does. */
+  private void signInWithProvider(HttpServerRequest request, BrowserRequest browser) {
+    String page = "https://" + request.getHeader(HttpHeaders.HOST) + SIGN_IN;
+    providers
+        .get()
+        .handle(
+            request,
+            Optional.of(page),
+            result -> {
+              String token = Objects.requireNonNull(result.credentials()).token();
+              String user = Objects.requireNonNull(result.identity()).name();
+              respond(request, start(request, browser, AccessToken.parse(token), user));
+            });
+  }
+
+  /** The new cookie replaces that of the browser's previous session. */
+  private Session start(
+      HttpServerRequest request, BrowserRequest browser, AccessToken token, String user) {
+    sessionOf(browser).ifPresent(previous -> end(previous, request));
+    return sessions.start(token, user);
+  }
+
+  private static void respond(HttpServerRequest request, Session session) {
+    respond(request, session.cookie(), BrowserSessions.TTL, Map.of("key", session.key()));
   }
 
   private Optional<Session> sessionOf(BrowserRequest browser) {

@@ -18,6 +18,7 @@ import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.store.Decryptor;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.cluster.tunnel.TcpKeepAlive;
+import dev.skep.server.http.SignInEndpoint;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.leader.certificate.ServerCertificate;
 import dev.skep.store.atomix.transport.CipherSuites;
@@ -42,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,12 +80,14 @@ public final class DashboardServer implements DashboardService {
    * The parts of the daemon that the server uses.
    *
    * @param api authenticates requests, and passes them to the API
+   * @param signIn returns the endpoint for identity providers
    * @param metrics the address of the metrics listener, if the daemon has one
    * @param clock the host's clock
    */
   public record Dependencies(
       Vertx vertx,
       TokenAuthenticator api,
+      Supplier<SignInEndpoint> signIn,
       AuditLog auditLog,
       Optional<HostPort> metrics,
       InstantSource clock,
@@ -98,7 +102,7 @@ public final class DashboardServer implements DashboardService {
     this.listen = listen;
     this.certificates = new DashboardCertificate(secrets, daemon.random());
     this.sessions = new BrowserSessions(daemon.clock(), daemon.random());
-    this.gateway = new BrowserGateway(daemon.api(), sessions, daemon.auditLog());
+    this.gateway = new BrowserGateway(daemon.api(), daemon.signIn(), sessions, daemon.auditLog());
   }
 
   @Override

@@ -41,8 +41,7 @@ public final class Authentication {
         local ? localAddress(request) : request.connection().remoteAddress().hostAddress();
     Optional<Token> token = TokenConnections.tokenOf(channel);
     if (token.isPresent()) {
-      return new Principal(
-          Principal.nameOfToken(token.get().meta().name()), token.get().access(), address);
+      return Principal.of(token.get(), address);
     }
     if (local) {
       return new Principal(unixUser(channel), Access.ADMIN, address);

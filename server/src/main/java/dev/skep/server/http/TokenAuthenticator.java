@@ -4,7 +4,9 @@ import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE
 import static io.netty.handler.codec.http.HttpResponseStatus.TOO_MANY_REQUESTS;
 import static io.netty.handler.codec.http.HttpResponseStatus.UNAUTHORIZED;
 
+import dev.skep.api.access.Tokens;
 import dev.skep.api.model.Token;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.value.Kind;
@@ -21,7 +23,6 @@ import dev.skep.server.cluster.pki.UserCredential.Verdict;
 import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.ops.OperationException;
-import dev.skep.server.ops.Principal;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
@@ -114,6 +115,15 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     authenticate(request, credential, current, () -> onValid.accept(credential));
   }
 
+  /** Returns whether this node is a manager of a cluster that has an identity provider. */
+  public boolean hasIdentityProviders() {
+    try {
+      return store.get().state().count(Kind.IDENTITYPROVIDER) > 0;
+    } catch (LifecycleException | StoreException _) {
+      return false;
+    }
+  }
+
   private void authenticate(
       HttpServerRequest request, UserCredential credential, Store current, Runnable onValid) {
     boolean recent = confirmed.isRecent(current);
@@ -149,7 +159,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     if (!connections.bind(HttpExchanges.channel(request), token)) {
       reject(
           request,
-          new Client(Principal.nameOfToken(token.meta().name()), ""),
+          new Client(Tokens.userOf(token), ""),
           TOO_MANY_REQUESTS,
           ErrorResponse.RATE_LIMITED,
           "token %s has %d open connections to this manager; close some of them"
@@ -162,12 +172,17 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     onValid.run();
   }
 
+  /** A stream keeps the rights with which it started, so it must end when they change. */
   private boolean isStillValid(Token token) {
     try {
       Store current = store.get();
+      ClusterState state = current.state();
       return confirmed.isRecent(current)
-          && current.state().resource(Kind.TOKEN, token.id()).isPresent()
-          && !token.isExpired(clock.instant());
+          && state
+              .token(token.id())
+              .filter(stored -> stored.access().equals(token.access()))
+              .filter(stored -> Tokens.isValid(state, stored, clock.instant()))
+              .isPresent();
     } catch (LifecycleException | StoreException e) {
       // This node is no longer a manager, so it would not notice a revocation.
       return false;
@@ -234,7 +249,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     static final Client UNKNOWN = new Client(AuditRecord.ANONYMOUS, "");
 
     static Client of(Invalid invalid) {
-      Optional<String> name = invalid.name().map(Principal::nameOfToken);
+      Optional<String> name = invalid.user();
       String claim =
           name.filter(_ -> !invalid.isProven()).map(it -> "claims to be " + it + ", ").orElse("");
       return new Client(

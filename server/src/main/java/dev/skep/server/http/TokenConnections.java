@@ -48,7 +48,9 @@ final class TokenConnections {
 
   /** Binds an open connection to a token. Returns false if the token has too many connections. */
   boolean bind(Channel channel, Token token) {
-    if (tokenOf(channel).filter(bound -> bound.id().equals(token.id())).isPresent()) {
+    if (tokenOf(channel)
+        .filter(bound -> bound.id().equals(token.id()) && bound.access().equals(token.access()))
+        .isPresent()) {
       return true;
     }
     unbind(channel);

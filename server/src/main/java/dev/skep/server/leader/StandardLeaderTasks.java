@@ -22,6 +22,7 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateTask;
 import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.SourceSynchronizer;
+import dev.skep.server.leader.identity.SessionTask;
 import dev.skep.server.leader.image.ClusterImages;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageReplicationTask;
@@ -120,6 +121,7 @@ public record StandardLeaderTasks(
                 replication,
                 transfers,
                 notifications,
+                new SessionTask(httpProxy, clock),
                 new StandbyTask(volumes, transfer, captures, standbyCopies, clock),
                 new RetainedRoundTask(volumes, standbyCopies),
                 new RoundCommitTask(standbyCopies),

@@ -39,8 +39,10 @@ import dev.skep.manifests.tree.Dialect;
 import dev.skep.server.cluster.policy.PolicyProblems;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.git.SourceManifests;
 import dev.skep.server.ops.encryption.SecretDecryptor;
+import dev.skep.server.ops.identity.IssuerCheck;
 import dev.skep.server.ops.images.ImageLookup;
 import java.time.Duration;
 import java.util.HashMap;
@@ -76,7 +78,7 @@ record ApplyOperation(
     boolean dryRun) {
   /** Applies the manifest files of the request's stack or apply set. */
   static CompletionStage<ChangeReport> execute(
-      ChangeRequest change, ImageLookup images, ApplyRequest files) {
+      ChangeRequest change, ImageLookup images, HttpProxySettings httpProxy, ApplyRequest files) {
     RequestLogins logins = RequestLogins.of(files.logins());
     if (files.files().isEmpty()) {
       throw Rejection.invalid("'files' must contain at least one manifest");
@@ -108,7 +110,9 @@ record ApplyOperation(
             !files.strict() && !files.stackDeploy(),
             files.strict() || files.stackDeploy(),
             files.dryRun())
-        .apply(accepted, _ -> UnaryOperator.identity());
+        .apply(
+            IssuerCheck.check(change.cluster().store().state(), accepted, httpProxy),
+            _ -> UnaryOperator.identity());
   }
 
   /**

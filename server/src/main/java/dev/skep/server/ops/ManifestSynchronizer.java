@@ -31,6 +31,7 @@ import dev.skep.server.leader.git.GitException;
 import dev.skep.server.leader.git.GitRemote;
 import dev.skep.server.leader.git.SourceManifests;
 import dev.skep.server.leader.git.SourceSynchronizer;
+import dev.skep.server.ops.identity.IssuerCheck;
 import dev.skep.server.ops.images.ImageLookup;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -187,7 +188,8 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
                 transferred,
                 sync.attempt().isRequested(),
                 false)
-            .apply(accepted, bookkeeping)
+            .apply(
+                IssuerCheck.check(cluster.store().state(), accepted, git.httpProxy()), bookkeeping)
             // This thread is interrupted when the term ends, which must not lose the record.
             .thenRunAsync(() -> audit(change, sync.commit())));
   }

@@ -89,7 +89,7 @@ public record Operations(
           new NodeOperations(authorizer),
           new ServiceOperations(authorizer, images, rollbackImages),
           new RebalanceOperations(authorizer),
-          new StackOperations(authorizer, images, rollbackImages, logs),
+          new StackOperations(authorizer, images, rollbackImages, logs, endpoints.httpProxy()),
           new ResourceOperations(authorizer, images),
           volumes,
           new DrainOperations(authorizer, volumes, transfer),

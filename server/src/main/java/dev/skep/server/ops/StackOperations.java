@@ -18,6 +18,7 @@ import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import java.util.List;
@@ -37,9 +38,15 @@ public final class StackOperations {
   private final ImageLookup images;
   private final RollbackImageCheck imageCheck;
   private final ClusterLogs logs;
+  private final HttpProxySettings httpProxy;
 
   StackOperations(
-      Authorizer authorizer, ImageLookup images, RollbackImageCheck imageCheck, ClusterLogs logs) {
+      Authorizer authorizer,
+      ImageLookup images,
+      RollbackImageCheck imageCheck,
+      ClusterLogs logs,
+      HttpProxySettings httpProxy) {
+    this.httpProxy = httpProxy;
     this.logs = logs;
     this.authorizer = authorizer;
     this.images = images;
@@ -52,6 +59,7 @@ public final class StackOperations {
     return ApplyOperation.execute(
         authorizer.changeStack(stack).withForce(force).withIgnoreBudget(ignoreBudget),
         images,
+        httpProxy,
         files);
   }
 
@@ -65,6 +73,7 @@ public final class StackOperations {
             .withForce(force)
             .withIgnoreBudget(ignoreBudget),
         images,
+        httpProxy,
         files);
   }
 

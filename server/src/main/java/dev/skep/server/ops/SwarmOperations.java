@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.IdentityView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.RestoreView;
+import dev.skep.api.wire.rest.SessionView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
@@ -44,7 +45,14 @@ public final class SwarmOperations {
   public IdentityView identity() {
     Principal principal = authorizer.principal();
     Authorizer.require(principal, Permission.NODE_READ);
-    return new IdentityView(principal.name(), principal.access());
+    return new IdentityView(
+        principal.name(),
+        principal.access(),
+        principal
+            .session()
+            .flatMap(id -> authorizer.cluster(Permission.CLUSTER_READ).store().state().token(id))
+            .map(SessionView::of)
+            .orElse(null));
   }
 
   /** Returns this node's membership status. */

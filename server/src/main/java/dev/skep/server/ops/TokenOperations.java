@@ -1,22 +1,23 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.token.SessionAdmission;
 import dev.skep.admission.token.TokenAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.access.Tokens;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Token;
-import dev.skep.api.pki.CaPin;
-import dev.skep.api.pki.UserIdentity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.AccessToken;
-import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.IdentityView;
+import dev.skep.api.wire.rest.SessionView;
 import dev.skep.api.wire.rest.TokenView;
-import dev.skep.server.cluster.pki.Pem;
-import dev.skep.server.cluster.pki.UserCertificate;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.ops.identity.NewCredentials;
 import dev.skep.server.ops.view.QuotaViews;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -36,12 +37,16 @@ public final class TokenOperations {
     this.authorizer = authorizer;
   }
 
-  /** Returns the tokens of a cluster state, including expired ones, sorted by name. */
+  /**
+   * Returns the tokens of a cluster state, including expired ones, and its sessions, sorted by
+   * name.
+   */
   public List<TokenView> list(ClusterState state) {
     Authorizer.require(authorizer.principal(), Permission.CLUSTER_CREDENTIALS);
     return state
-        .resources(Kind.TOKEN)
-        .map(token -> view(state, (Token) token))
+        .tokens()
+        .filter(token -> token.session() == null || Tokens.isValid(state, token, state.time()))
+        .map(token -> view(state, token))
         .sorted(Comparator.comparing(TokenView::name))
         .toList();
   }
@@ -51,31 +56,56 @@ public final class TokenOperations {
     Cluster cluster =
         authorizer.cluster(Permission.CLUSTER_CREDENTIALS).store().state().cluster().orElseThrow();
     Access access = accessOf(body);
-    String ca = cluster.trust().caCertificate();
-    AccessToken token = AccessToken.generate(CaPin.of(Pem.certificate(ca)), new SecureRandom());
-    Optional<UserCertificate> client =
-        body.certificate()
-            ? Optional.of(UserCertificate.create(new UserIdentity(token.id(), cluster.id())))
-            : Optional.empty();
+    NewCredentials credentials = NewCredentials.generate(cluster, body.certificate());
+    AccessToken token = credentials.token();
     TokenAdmission.NewToken desired =
         new TokenAdmission.NewToken(
             token.id(),
             body.name(),
             access,
             token.hash(),
-            client.map(it -> UserCertificate.hashOf(it.certificate())).orElse(""),
+            credentials.certificateHash(),
             Duration.ofSeconds(body.ttlSeconds()));
     return authorizer
         .change()
-        .submit((state, request) -> TokenAdmission.create(state, request, desired))
+        .submit((state, request) -> {
+          checkSession(state);
+          return TokenAdmission.create(state, request, desired);
+        })
         .whenComplete((_, _) -> noteRights(token.id(), access))
-        .thenApply(result ->
-            new TokenView.Credentials(
-                token.text(),
-                managers(result.committed().state()),
-                ca,
-                client.map(it -> Pem.of(it.certificate())).orElse(""),
-                client.map(it -> Pem.of(it.key())).orElse("")));
+        .thenApply(result -> credentials.toView(managers(result.committed().state())));
+  }
+
+  /** A session can end at any time, so every token could outlive it. */
+  private void checkSession(ClusterState state) {
+    Optional<Id> session = authorizer.principal().session();
+    if (session.isPresent()
+        && session
+            .flatMap(state::token)
+            .flatMap(token -> Tokens.ruleOf(state, token))
+            .filter(IdentityProvider.Rule::createTokens)
+            .isEmpty()) {
+      throw Rejection.denied(
+          "a token could outlive your session; set 'createTokens' in your rule of the identity provider, or connect over SSH");
+    }
+  }
+
+  /** Ends the principal's own session. */
+  public CompletionStage<IdentityView> logOut() {
+    ClusterAccess cluster = authorizer.cluster(Permission.CLUSTER_READ);
+    Principal principal = authorizer.principal();
+    Id session =
+        principal
+            .session()
+            .orElseThrow(() ->
+                Rejection.failedPrecondition(
+                    "you have not signed in with an identity provider; to end a token, run 'skep token revoke'"));
+    return cluster
+        .submit(
+            principal.name(),
+            (state, request) ->
+                SessionAdmission.end(state, request, session, "its user signed out"))
+        .thenApply(_ -> new IdentityView(principal.name(), principal.access(), null));
   }
 
   private void noteRights(Id token, Access access) {
@@ -146,6 +176,7 @@ public final class TokenOperations {
         !token.certificateHash().isEmpty(),
         token.createdBy(),
         token.meta().createdAt(),
-        token.expiresAt());
+        token.expiresAt(),
+        SessionView.of(token));
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Payload;
@@ -89,6 +90,16 @@ final class ObjectRoutes {
             POST,
             "/notifications/{ref}/test",
             context -> context.ops().notifications().test(context.ref(), context.isSet("local"))),
+        new Read(
+            "/identityproviders",
+            (state, _) -> state.identityProviders().map(it -> ObjectViews.of(state, it)).toList()),
+        new Read(
+            "/identityproviders/{ref}",
+            (state, context) ->
+                ObjectViews.of(
+                    state,
+                    ObjectLookup.named(
+                        state, Kind.IDENTITYPROVIDER, IdentityProvider.class, context.ref()))),
         new Read("/ingress", (state, context) -> ObjectViews.ingress(state)),
         new Read("/floatingaddresses", ObjectRoutes::floatingAddresses),
         new Read("/floatingaddresses/{ref}", ObjectRoutes::floatingAddress),

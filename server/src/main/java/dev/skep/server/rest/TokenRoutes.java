@@ -19,6 +19,7 @@ final class TokenRoutes {
             POST,
             "/tokens",
             context -> context.ops().tokens().create(context.body(TokenView.CreateRequest.class))),
+        new Command(POST, "/logout", context -> context.ops().tokens().logOut()),
         new Command(
             DELETE, "/tokens/{name}", context -> context.ops().tokens().revoke(context.name())));
   }

@@ -99,18 +99,46 @@ export async function signIn(token) {
   const response = await fetchInSession('/sign-in', { method: 'POST', headers: { Authorization: `Bearer ${encodeURIComponent(token.trim())}` } });
   const data = parseJson(await response.text());
   if (!response.ok) throw new ApiError(response.status, data);
+  store(() => localStorage.setItem(SESSION_KEY, data.key));
+}
+
+/** Accesses the browser's storage, which its settings can block. */
+function store(access) {
   try {
-    localStorage.setItem(SESSION_KEY, data.key);
+    return access();
   } catch {
     throw new ApiError(0, { message: 'your browser blocks cookies for this site; allow them, and sign in again' });
   }
+}
+
+/** The name under which a tab keeps the secret of its sign-in while it shows the provider's pages. */
+const PENDING_SIGN_IN = 'skep-sign-in';
+
+/** Opens the page of an identity provider, which redirects back to the sign-in page. */
+export async function openProvider(provider) {
+  const { url, verifier } = await post('/sign-in/authorize', { provider });
+  store(() => sessionStorage.setItem(PENDING_SIGN_IN, JSON.stringify({ provider, verifier, page: location.hash })));
+  location.assign(url);
+}
+
+/** Starts a session with the parameters of a provider's redirect. Returns the fragment of the requested page. */
+export async function completeSignIn(callback) {
+  const pending = parseJson(store(() => sessionStorage.getItem(PENDING_SIGN_IN)));
+  // Each provider has its own path, so that no provider receives the code of another.
+  if (!pending || location.pathname !== `/sign-in/${pending.provider}`) throw new ApiError(0, { message: 'this tab has not started a sign-in; start again' });
+  sessionStorage.removeItem(PENDING_SIGN_IN);
+  const { key } = await post('/sign-in/session', { provider: pending.provider, verifier: pending.verifier, callback });
+  store(() => localStorage.setItem(SESSION_KEY, key));
+  return pending.page;
 }
 
 /** Returns whether the browser has a working session on a manager. */
 export const isSignedIn = async () => Boolean(sessionKey()) && whoami().then(() => true, () => false);
 
 /** Ends the session and opens the sign-in page. Without its key, a session is unusable even if the request fails. */
-export async function signOut() {
+export async function signOut({ session }) {
+  // A provider's session expires by itself if the cluster cannot end it now.
+  if (session) await post('/logout', {}, AbortSignal.timeout(3_000)).catch(() => {});
   const response = fetchInSession('/sign-out', { method: 'POST' });
   if (sessionKey()) localStorage.removeItem(SESSION_KEY);
   await response;

@@ -19,5 +19,5 @@ export const manages = (identity, stack) =>
 export const Identity = ({ identity }) => identity && html`<p class="identity">
   <span class="name" title=${identity.name}>${identity.name}</span>
   <span class="chip" title=${identity.access.stacks?.join(', ')}>${identity.access.role.toLowerCase()}</span>
-  ${identity.hasSession && html`<button class="borderless" onClick=${signOut}>Sign out</button>`}
+  ${identity.hasSession && html`<button class="borderless" onClick=${() => signOut(identity)}>Sign out</button>`}
 </p>`;

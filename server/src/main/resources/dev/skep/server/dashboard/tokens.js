@@ -36,19 +36,21 @@ function expiry({ expiresAt }) {
   return Date.parse(expiresAt) > Date.now() ? html`in <${Remaining} time=${expiresAt} />` : html`<span class="chip error">expired</span>`;
 }
 
+const userOf = (token) => (token.session ? token.createdBy : `token:${token.name}`);
+
 /** Returns the valid tokens that a token created, directly or not. An older token was created by an earlier one with the same name. */
 function descendantsOf(root, tokens) {
   const found = new Set([root]);
   for (const creator of found) {
     tokens
-      .filter((token) => token.createdBy === `token:${creator.name}` && Date.parse(token.createdAt) >= Date.parse(creator.createdAt))
+      .filter((token) => !token.session && token.createdBy === userOf(creator) && Date.parse(token.createdAt) >= Date.parse(creator.createdAt))
       .forEach((token) => found.add(token));
   }
   return [...found].slice(1).filter(({ expiresAt }) => !expiresAt || Date.parse(expiresAt) > Date.now()).map((token) => token.name);
 }
 
 const columns = (identity, tokens, reload) => [
-  { title: 'Name', text: (token) => token.name, render: (token) => html`${token.name}${token.certificate && html`<p class="detail">with a client certificate</p>`}` },
+  { title: 'Name', text: (token) => token.name, render: (token) => html`${token.name}${token.session && html`<p class="detail">signed in with rule ${token.session.rule}</p>`}${token.certificate && html`<p class="detail">with a client certificate</p>`}` },
   { title: 'Role', text: (token) => token.role },
   { title: 'Scope', optional: true, text: (token) => limitsOf(token).join(' '), render: (token) => limitsOf(token).map((line, i) => html`<p class=${i > 0 ? 'detail' : ''}>${line}</p>`) },
   {
@@ -59,7 +61,7 @@ const columns = (identity, tokens, reload) => [
     render: (token) => html`<${Age} time=${token.createdAt} /> ago${token.createdBy && html`<p class="detail">by ${token.createdBy}</p>`}`,
   },
   { title: 'Expires', sortKey: (token) => (token.expiresAt ? Date.parse(token.expiresAt) : Number.MAX_SAFE_INTEGER), render: expiry },
-  { title: 'Actions', render: (token) => html`<${RevokeButton} name=${token.name} own=${identity.name === `token:${token.name}`} created=${descendantsOf(token, tokens)} reload=${reload} />` },
+  { title: 'Actions', render: (token) => html`<${RevokeButton} name=${token.name} own=${!token.session && identity.name === userOf(token)} created=${descendantsOf(token, tokens)} reload=${reload} />` },
 ];
 
 export function TokensView({ feed, name }) {

@@ -114,6 +114,14 @@ class RouteAccessTest {
         onMove: {image: 'dns:1', command: canary-command, environment: {KEY: canary-env}}
       ---
       apiVersion: skep.dev/v1
+      kind: IdentityProvider
+      metadata: {name: company}
+      spec:
+        issuer: https://127.0.0.1:1
+        clientId: skep
+        rules: [{name: staff, claims: {groups: staff}, role: viewer}]
+      ---
+      apiVersion: skep.dev/v1
       kind: Policy
       metadata: {name: no-environment}
       spec:

@@ -104,6 +104,11 @@ class DistributionIT {
       assertThat(loaded(log, "org.eclipse.jgit.")).as("Git classes without a source").isEmpty();
       assertThat(loaded(log, "org.apache.sshd.")).as("SSH classes without a source").isEmpty();
       assertThat(loaded(log, "org.shredzone.")).as("ACME classes without a route").isEmpty();
+      assertThat(loaded(log, "org.jose4j.")).as("JWT classes without a provider").isEmpty();
+      assertThat(loaded(log, "dev.skep.server.leader.identity.Provider"))
+          .as("the client for identity providers")
+          .isEmpty();
+      assertThat(loaded(log, "dev.skep.server.ops.identity.SignIn")).as("sign-ins").isEmpty();
       assertThat(loaded(log, "org.bouncycastle.jce.provider."))
           .as("an unused security provider")
           .isEmpty();

@@ -8,8 +8,6 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
-import dev.skep.testbed.process.ExecResult;
-import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 class GiteaIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration OUTAGE = Duration.ofMinutes(1);
-  private static final String PASSWORD = "password-of-the-test";
   private static final String STACK =
       """
       services:
@@ -40,41 +37,16 @@ class GiteaIT {
       """;
 
   @TempDir private Path directory;
-  private final int port = ReservedPorts.reserve();
   private final List<SkepdProcess> managers = new ArrayList<>();
-  private Process gitea;
+  private GiteaServer gitea;
 
   @BeforeEach
   void start() throws IOException {
     for (int i = 0; i < 3; i++) {
       managers.add(SkepdProcess.launch(directory.resolve("node-" + i)));
     }
-    Files.writeString(
-        directory.resolve("app.ini"),
-        """
-        I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
-        [server]
-        HTTP_ADDR = 127.0.0.1
-        HTTP_PORT = %d
-        DISABLE_SSH = true
-        [database]
-        DB_TYPE = sqlite3
-        [security]
-        INSTALL_LOCK = true
-        """
-            .formatted(port));
-    startGitea();
-    gitea(
-            "admin",
-            "user",
-            "create",
-            "--username=ann",
-            "--email=ann@example.com",
-            "--password=" + PASSWORD,
-            "--must-change-password=false")
-        .run()
-        .orThrow();
-    api("user/repos", "-d", "name=shop", "-d", "private=true").orThrow();
+    gitea = new GiteaServer(directory, "http");
+    gitea.api("user/repos", "-d", "name=shop", "-d", "private=true").orThrow();
     git("init", "--initial-branch=main");
     await().atMost(TIMEOUT).until(() -> managers.stream().allMatch(SkepdProcess::isReady));
     SkepdProcess first = managers.getFirst();
@@ -87,47 +59,17 @@ class GiteaIT {
   @AfterEach
   void stop() {
     managers.forEach(SkepdProcess::close);
-    stopGitea();
-  }
-
-  private Command gitea(String... arguments) {
-    List<String> program =
-        List.of(
-            Prerequisites.gitea().toString(),
-            "--work-path=" + directory,
-            "--config=" + directory.resolve("app.ini"));
-    return Command.of(program, arguments);
-  }
-
-  private void startGitea() throws IOException {
-    gitea =
-        gitea("web")
-            .processBuilder()
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("gitea.log").toFile())
-            .start();
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> Command.of("curl", "-fs", url("api/v1/version")).run().succeeded());
-  }
-
-  private void stopGitea() {
-    gitea.destroyForcibly().onExit().join();
+    gitea.close();
   }
 
   private String url(String path) {
-    return "http://127.0.0.1:" + port + "/" + path;
-  }
-
-  private ExecResult api(String path, String... options) {
-    return Command.of(
-            List.of("curl", "-fsS", "-u", "ann:" + PASSWORD, url("api/v1/" + path)), options)
-        .run();
+    return gitea.url() + "/" + path;
   }
 
   private String tokenFile(String scope) throws IOException {
     String token =
-        gitea(
+        gitea
+            .command(
                 "admin",
                 "user",
                 "generate-access-token",
@@ -158,13 +100,13 @@ class GiteaIT {
     Files.writeString(directory.resolve("clone/compose.yml"), content);
     git("add", ".");
     git("commit", "--message=Change the shop");
-    git("push", url("ann/shop.git").replace("//", "//ann:" + PASSWORD + "@"), "main");
+    git("push", url("ann/shop.git").replace("//", "//ann:" + GiteaServer.PASSWORD + "@"), "main");
     return git("rev-parse", "HEAD");
   }
 
   /** Returns all statuses that were posted for a commit, oldest first. */
   private List<Tree> statuses(String commit) {
-    return JsonReader.read(api("repos/ann/shop/statuses/" + commit).orThrow().stdout())
+    return JsonReader.read(gitea.api("repos/ann/shop/statuses/" + commit).orThrow().stdout())
         .items()
         .stream()
         .sorted(Comparator.comparingLong(status -> Long.parseLong(status.at("id").text())))
@@ -239,7 +181,7 @@ class GiteaIT {
     awaitStatus(superseded, "error", "was superseded");
     awaitStatus(last, "pending", "is rolling out");
 
-    stopGitea();
+    gitea.close();
     Instant restart = Instant.now().plus(OUTAGE);
     managers.getFirst().kill();
     await()
@@ -248,7 +190,7 @@ class GiteaIT {
         .until(() ->
             contact.skep("status").stdout().contains("CommitStatusFailed")
                 && Instant.now().isAfter(restart));
-    startGitea();
+    gitea.start();
     awaitStatus(last, "success", "converged");
 
     assertThat(statuses(last)).hasSize(2);
@@ -256,5 +198,10 @@ class GiteaIT {
     await()
         .atMost(TIMEOUT)
         .until(() -> !contact.skep("status").stdout().contains("CommitStatusFailed"));
+
+    String abandoned = push(STACK.formatted(5, "1h", ""));
+    awaitStatus(abandoned, "pending", "is rolling out");
+    contact.skep("git", "rm", "prod").orThrow();
+    awaitStatus(abandoned, "error", "was superseded");
   }
 }

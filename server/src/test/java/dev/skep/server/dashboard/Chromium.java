@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 
 /** A page in a headless Chromium browser, controlled through the DevTools protocol. */
-final class Chromium implements AutoCloseable {
+public final class Chromium implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
@@ -52,7 +52,7 @@ final class Chromium implements AutoCloseable {
 
   private final List<String> console = new CopyOnWriteArrayList<>();
 
-  Chromium(Path directory) throws IOException, InterruptedException {
+  public Chromium(Path directory) throws IOException, InterruptedException {
     Path profile = directory.resolve("profile");
     ProcessBuilder browser =
         new ProcessBuilder(
@@ -157,13 +157,13 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Accepts every server certificate, like a user who confirms the browser's warning. */
-  void ignoreCertificateErrors() {
+  public void ignoreCertificateErrors() {
     call("Security.setIgnoreCertificateErrors", Map.of("ignore", Tree.of(true)));
   }
 
   /** Opens the dashboard and waits until it has rendered a view. */
-  void open(String address) {
-    call("Page.navigate", Map.of("url", Tree.of(address)));
+  public void open(String address) {
+    navigate(address);
     awaitPage("the page", "document.querySelector('main h1')");
   }
 
@@ -171,7 +171,7 @@ final class Chromium implements AutoCloseable {
    * Waits until a condition is true in a page that is loading. The page is reloaded if Chromium
    * aborts one of its requests because another test has changed the host's network.
    */
-  void awaitPage(String description, String condition) {
+  public void awaitPage(String description, String condition) {
     // Chromium rejects a reload during a navigation, so it stays due until it is accepted.
     AtomicBoolean reloadDue = new AtomicBoolean();
     Awaitility.await(description)
@@ -196,7 +196,7 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Evaluates a JavaScript expression in the page and returns its value. Promises are awaited. */
-  Tree evaluate(String expression) {
+  public Tree evaluate(String expression) {
     Tree result =
         call(
             "Runtime.evaluate",
@@ -227,7 +227,7 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Waits until the given text is visible. */
-  void awaitText(String text) {
+  public void awaitText(String text) {
     await(text, "document.body?.innerText.includes(" + quoted(text) + ")");
   }
 
@@ -325,5 +325,10 @@ final class Chromium implements AutoCloseable {
   private void stopBrowser() throws IOException {
     process.getOutputStream().close();
     process.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+  }
+
+  /** Starts to load any page. */
+  public void navigate(String address) {
+    call("Page.navigate", Map.of("url", Tree.of(address)));
   }
 }

@@ -21,6 +21,7 @@ import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.gateway.DashboardServer;
+import dev.skep.server.http.SignInEndpoint;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.httpclient.HttpProxySettings;
@@ -31,6 +32,7 @@ import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.identity.SignInService;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
@@ -376,6 +378,11 @@ final class DashboardFixture implements AutoCloseable {
         new DashboardServer.Dependencies(
             vertx,
             handler,
+            () ->
+                new SignInEndpoint(
+                    new SignInService(
+                        manager::cluster, HttpProxySettings.NONE, InstantSource.system()),
+                    manager.auditLog()),
             manager.auditLog(),
             Optional.empty(),
             InstantSource.system(),

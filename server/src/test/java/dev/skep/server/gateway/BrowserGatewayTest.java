@@ -1,6 +1,7 @@
 package dev.skep.server.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
@@ -82,7 +83,8 @@ class BrowserGatewayTest {
             manager.auditLog(),
             InstantSource.system(),
             System::nanoTime);
-    BrowserGateway gateway = new BrowserGateway(api, sessions, manager.auditLog());
+    BrowserGateway gateway =
+        new BrowserGateway(api, () -> fail("no provider is used"), sessions, manager.auditLog());
     gateway.setHosts(List.of("skep"));
     return vertx
         .createHttpServer()

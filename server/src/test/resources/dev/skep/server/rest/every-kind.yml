@@ -270,3 +270,24 @@ apiVersion: skep.dev/v1
 kind: Stack
 metadata: {name: wiki}
 file: [wiki.yml]
+---
+apiVersion: skep.dev/v1
+kind: IdentityProvider
+metadata: {name: company, labels: {team: ops}}
+spec:
+  issuer: https://127.0.0.1:1/realms/acme
+  clientId: skep
+  clientSecret: text
+  ca: "@CA@"
+  scopes: [email, groups]
+  renewInterval: 1m
+  rules:
+    - {name: admins, claims: {groups: [ops, sre], email: "*@example.com"}, role: admin, createTokens: true}
+    - name: previews
+      audience: https://skep.example.com
+      claims: {repository_id: 4711, ref_protected: true}
+      role: deployer
+      stacks: [pr-*]
+      grants: [host-ports]
+      domains: ["*.example.com"]
+      quota: {tasks: 10, memory: 2g}

@@ -18,32 +18,38 @@ public final class GitSourceSpecs {
 
   /** Returns the manifest's fields, without those that are empty or false. */
   public static Mapping toTree(GitSourceSpec spec) {
-    Access access = spec.access();
-    return new JsonObjectBuilder()
-        .put("url", Tree.of(spec.url()))
-        .putIfNotEmpty("ref", ref(spec.ref()))
-        .putIfNotEmpty("path", Tree.of(spec.path()))
-        .put("interval", duration(spec.interval()))
-        .put("timeout", duration(spec.timeout()))
-        .putIfNotEmpty("prune", Tree.of(spec.prune()))
-        .putIfNotEmpty("suspend", Tree.of(spec.suspend()))
-        .putIfNotEmpty("selfHeal", Tree.of(spec.selfHeal()))
-        .put("set", Tree.of(spec.set()))
-        .putIfNotEmpty("variables", Tree.ofStringMap(spec.variables()))
-        .putIfNotEmpty("profiles", Tree.ofStrings(spec.profiles()))
-        .putIfNotEmpty("relativeMounts", Tree.of(spec.relativeMounts()))
-        .put("resolveImage", Tree.of(spec.resolveImage()))
-        .put("role", Tree.of(access.role().wireName()))
-        .putIfNotEmpty("stacks", Tree.ofStrings(access.stacks()))
-        .putIfNotEmpty(
-            "grants", Tree.ofStrings(access.grants().stream().map(Access.Grant::wireName).toList()))
-        .putIfNotEmpty("domains", Tree.ofStrings(access.domains()))
-        .putIfNotEmpty("quota", quota(access.quotaOrDefault()))
+    JsonObjectBuilder fields =
+        new JsonObjectBuilder()
+            .put("url", Tree.of(spec.url()))
+            .putIfNotEmpty("ref", ref(spec.ref()))
+            .putIfNotEmpty("path", Tree.of(spec.path()))
+            .put("interval", duration(spec.interval()))
+            .put("timeout", duration(spec.timeout()))
+            .putIfNotEmpty("prune", Tree.of(spec.prune()))
+            .putIfNotEmpty("suspend", Tree.of(spec.suspend()))
+            .putIfNotEmpty("selfHeal", Tree.of(spec.selfHeal()))
+            .put("set", Tree.of(spec.set()))
+            .putIfNotEmpty("variables", Tree.ofStringMap(spec.variables()))
+            .putIfNotEmpty("profiles", Tree.ofStrings(spec.profiles()))
+            .putIfNotEmpty("relativeMounts", Tree.of(spec.relativeMounts()))
+            .put("resolveImage", Tree.of(spec.resolveImage()));
+    return putAccess(fields, spec.access())
         .putIfNotEmpty("credentials", RecordMapper.writeSparse(spec.credentials()))
         .putIfNotEmpty("allowedSigners", Tree.ofStrings(spec.allowedSigners()))
         .putIfNotEmpty("webhookSecret", Tree.of(spec.webhookSecret()))
         .putIfNotEmpty("reportStatus", reportStatus(spec.reportStatus()))
         .build();
+  }
+
+  /** Adds the keys with which a manifest declares rights. */
+  static JsonObjectBuilder putAccess(JsonObjectBuilder fields, Access access) {
+    return fields
+        .put("role", Tree.of(access.role().wireName()))
+        .putIfNotEmpty("stacks", Tree.ofStrings(access.stacks()))
+        .putIfNotEmpty(
+            "grants", Tree.ofStrings(access.grants().stream().map(Access.Grant::wireName).toList()))
+        .putIfNotEmpty("domains", Tree.ofStrings(access.domains()))
+        .putIfNotEmpty("quota", quota(access.quotaOrDefault()));
   }
 
   private static Tree reportStatus(@Nullable StatusReporting settings) {

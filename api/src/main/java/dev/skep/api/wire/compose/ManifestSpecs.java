@@ -5,6 +5,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -22,6 +23,7 @@ import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import java.util.Locale;
+import java.util.TreeMap;
 
 /**
  * Converts stored objects to the {@code spec} of their manifests. Views, exports and diffs all use
@@ -51,6 +53,7 @@ public final class ManifestSpecs {
       case SECRET, CONFIG -> payload((Payload) object);
       case POLICY -> policy((Policy) object);
       case NOTIFICATION -> notification(((Notification) object).spec());
+      case IDENTITYPROVIDER -> identityProvider(((IdentityProvider) object).spec());
       case GITSOURCE -> GitSourceSpecs.toTree(((GitSource) object).spec());
       case BACKUP -> BackupSpecs.toTree(((ScheduledBackup) object).spec());
       case INGRESS -> IngressSpecs.toTree(((Ingress) object).spec());
@@ -171,6 +174,35 @@ public final class ManifestSpecs {
         .put("url", Tree.of(heartbeat.url()))
         .put("interval", Tree.of(ComposeValues.duration(heartbeat.interval())))
         .putIfNotEmpty("ca", Tree.of(heartbeat.ca()))
+        .build();
+  }
+
+  private static Tree identityProvider(IdentityProvider.Spec spec) {
+    JsonObjectBuilder fields = new JsonObjectBuilder().put("issuer", Tree.of(spec.issuer()));
+    if (!spec.clientId().isEmpty()) {
+      fields
+          .put("clientId", Tree.of(spec.clientId()))
+          .putIfNotEmpty("clientSecret", Tree.of(spec.clientSecret()))
+          .put("scopes", Tree.ofStrings(spec.scopes()))
+          .put("renewInterval", Tree.of(ComposeValues.duration(spec.renewInterval())));
+    }
+    return fields
+        .putIfNotEmpty("ca", Tree.of(spec.ca()))
+        .put("rules", Tree.of(spec.rules().stream().map(ManifestSpecs::rule).toList()))
+        .build();
+  }
+
+  private static Tree rule(IdentityProvider.Rule rule) {
+    JsonObjectBuilder claims = new JsonObjectBuilder();
+    new TreeMap<>(rule.claims())
+        .forEach((name, values) -> claims.put(name, Tree.ofStrings(values)));
+    JsonObjectBuilder fields =
+        new JsonObjectBuilder()
+            .put("name", Tree.of(rule.name()))
+            .putIfNotEmpty("audience", Tree.of(rule.audience()))
+            .put("claims", claims.build());
+    return GitSourceSpecs.putAccess(fields, rule.access())
+        .putIfNotEmpty("createTokens", Tree.of(rule.createTokens()))
         .build();
   }
 

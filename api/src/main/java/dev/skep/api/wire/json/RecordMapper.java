@@ -9,17 +9,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Maps records to and from trees by component name. It supports strings, numbers, booleans,
- * instants, durations, enums, trees, nested records, and lists and maps of these. The CLI uses it
- * to read the types in {@link dev.skep.api.wire.rest}, because a data binding library would take
- * longer to initialize than a typical 100 ms command takes to run.
+ * instants, durations, enums, trees, nested records, and lists, sets and maps of these. The CLI
+ * uses it to read the types in {@link dev.skep.api.wire.rest}, because a data binding library would
+ * take longer to initialize than a typical 100 ms command takes to run.
  */
 public final class RecordMapper {
   private static final ClassValue<List<Component>> COMPONENTS =
@@ -138,8 +141,9 @@ public final class RecordMapper {
 
   private static Object collection(Tree tree, ParameterizedType type) {
     Type[] parameters = type.getActualTypeArguments();
-    if (type.getRawType() == List.class) {
-      List<Object> items = new ArrayList<>();
+    if (type.getRawType() != Map.class) {
+      Collection<Object> items =
+          type.getRawType() == Set.class ? new LinkedHashSet<>() : new ArrayList<>();
       tree.items().forEach(item -> items.add(value(item, parameters[0])));
       return items;
     }
@@ -183,7 +187,8 @@ public final class RecordMapper {
     return switch (value) {
       case Tree tree -> tree;
       case Record nested -> write(nested, includeEmpty);
-      case List<?> items -> Tree.of(items.stream().map(item -> tree(item, includeEmpty)).toList());
+      case Collection<?> items ->
+          Tree.of(items.stream().map(item -> tree(item, includeEmpty)).toList());
       case Map<?, ?> map -> {
         Map<String, Tree> fields = new LinkedHashMap<>();
         map.forEach((name, field) -> fields.put(String.valueOf(name), tree(field, includeEmpty)));

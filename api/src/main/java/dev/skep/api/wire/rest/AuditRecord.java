@@ -38,9 +38,6 @@ public record AuditRecord(
   /** The name of a client without valid credentials. */
   public static final String ANONYMOUS = "anonymous";
 
-  /** The prefix of the name of a client with an access token. */
-  public static final String TOKEN_PREFIX = "token:";
-
   /** The header in which a client of the local socket reports the origin of its SSH connection. */
   public static final String SSH_CLIENT_HEADER = "Skep-Ssh-Client";
 

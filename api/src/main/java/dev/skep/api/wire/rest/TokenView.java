@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param createdBy the name of the principal that created the token
  * @param createdAt the commit time of the token's creation
  * @param expiresAt the time from which the token is rejected, or null if it does not expire
+ * @param session the origin of a session, or null if an administrator has created the token
  */
 public record TokenView(
     String id,
@@ -31,7 +32,8 @@ public record TokenView(
     boolean certificate,
     String createdBy,
     Instant createdAt,
-    @Nullable Instant expiresAt) {
+    @Nullable Instant expiresAt,
+    @Nullable SessionView session) {
 
   public TokenView {
     stacks = Immutable.list(stacks);

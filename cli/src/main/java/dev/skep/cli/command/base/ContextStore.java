@@ -69,6 +69,11 @@ public final class ContextStore {
       this(name, hosts, token, nodes, "", Map.of());
     }
 
+    /** Returns a copy with another token. */
+    public Context withToken(AccessToken replacement) {
+      return new Context(name, hosts, Optional.of(replacement), nodes, cluster, verified);
+    }
+
     /** Returns a copy with the ID of its cluster. */
     public Context withCluster(String id) {
       return new Context(name, hosts, token, nodes, id, verified);

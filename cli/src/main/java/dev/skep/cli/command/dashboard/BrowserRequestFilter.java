@@ -1,10 +1,10 @@
 package dev.skep.cli.command.dashboard;
 
+import dev.skep.api.access.Tokens;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.command.dashboard.SessionStore.Session;
 import io.vertx.core.MultiMap;
@@ -183,7 +183,8 @@ record BrowserRequestFilter(SessionStore sessions, String subdomain, String cook
       return signInForm(status, "Cannot sign in: " + body.at("message").text());
     }
     // A daemon that ignored the token would give the session the rights of the CLI's user.
-    return body.at("name").text().startsWith(AuditRecord.TOKEN_PREFIX)
+    return Stream.of(Tokens.TOKEN_PREFIX, Tokens.SESSION_PREFIX)
+            .anyMatch(body.at("name").text()::startsWith)
         ? signedIn(cookie(sessions.signIn(token), SessionStore.SESSION_TTL))
         : signInForm(401, "Cannot sign in: the daemon did not verify the token");
   }

@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.FloatingAddressView;
 import dev.skep.api.wire.rest.GitSourceView;
+import dev.skep.api.wire.rest.IdentityProviderView;
 import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
@@ -152,6 +153,14 @@ public record Listing<T extends Record>(
           (policies, wide, now) -> ObjectTables.policies(policies),
           PolicyView::name,
           PolicyView::id);
+
+  public static final Listing<IdentityProviderView> IDENTITY_PROVIDERS =
+      ofTable(
+          "identityprovider",
+          IdentityProviderView.class,
+          (providers, wide, now) -> ObjectTables.identityProviders(providers),
+          IdentityProviderView::name,
+          IdentityProviderView::name);
 
   public static final Listing<NotificationView> NOTIFICATIONS =
       ofTable(
@@ -351,6 +360,7 @@ public record Listing<T extends Record>(
       case CONFIG -> CONFIGS;
       case POLICY -> POLICIES;
       case NOTIFICATION -> NOTIFICATIONS;
+      case IDENTITYPROVIDER -> IDENTITY_PROVIDERS;
       case GITSOURCE -> GIT_SOURCES;
       case BACKUP -> BACKUPS;
       case INGRESS -> INGRESS;

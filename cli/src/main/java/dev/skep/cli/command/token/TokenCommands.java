@@ -1,6 +1,8 @@
 package dev.skep.cli.command.token;
 
+import dev.skep.api.access.Tokens;
 import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.rest.IdentityView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -8,9 +10,12 @@ import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,7 +30,7 @@ public final class TokenCommands extends CommandGroup {
     commands.put("revoke", Revoke::new);
   }
 
-  @Command(name = "ls", aliases = "list", description = "List access tokens")
+  @Command(name = "ls", aliases = "list", description = "List access tokens and sessions")
   static final class Ls extends ListCommand {
     @Override
     public Integer call() {
@@ -33,25 +38,34 @@ public final class TokenCommands extends CommandGroup {
     }
   }
 
-  @Command(name = "revoke", description = "Revoke access tokens and close their connections")
+  @Command(name = "revoke", description = "Revoke tokens or sessions, and close their connections")
   static final class Revoke extends ClientCommand {
     @Option(
         names = "--keep-created",
         description = "Succeed even if tokens that a revoked token created stay valid")
     private boolean keepCreated;
 
+    @Option(
+        names = "--by",
+        paramLabel = "USER",
+        description = "Revoke all sessions of a user, and all tokens that the user created")
+    private String user = "";
+
     @Parameters(
         paramLabel = "NAME",
-        arity = "1..*",
+        arity = "0..*",
         description = "Names of the tokens, or the tokens themselves")
     private List<String> names = new ArrayList<>();
 
     @Override
     public Integer call() {
+      if (names.isEmpty() == user.isEmpty()) {
+        throw CliException.usage("specify either the names of tokens, or --by");
+      }
       Set<String> remaining = new LinkedHashSet<>();
       int exitCode =
           forEachArgument(
-              names,
+              user.isEmpty() ? names : createdByUser(),
               argument -> {
                 String name =
                     AccessToken.redact(argument).equals(argument) ? argument : nameOf(argument);
@@ -68,6 +82,36 @@ public final class TokenCommands extends CommandGroup {
                 + " 'skep token revoke %s'".formatted(String.join(" ", remaining)));
       }
       return exitCode;
+    }
+
+    /** Includes the sessions from before a change of the user's name. The caller's own is last. */
+    private List<String> createdByUser() {
+      List<TokenView> all = daemon().list(Listing.TOKENS.path() + "?fresh=true", TokenView.class);
+      Set<List<String>> subjects =
+          all.stream()
+              .filter(token -> Tokens.isUser(token.createdBy(), user))
+              .flatMap(token -> subjectOf(token).stream())
+              .collect(Collectors.toSet());
+      IdentityView caller = daemon().get("/whoami", IdentityView.class);
+      String own =
+          caller.session() == null ? caller.name() : Tokens.TOKEN_PREFIX + caller.session().token();
+      List<String> found =
+          all.stream()
+              .filter(token ->
+                  Tokens.isUser(token.createdBy(), user)
+                      || subjectOf(token).filter(subjects::contains).isPresent())
+              .map(TokenView::name)
+              .sorted(Comparator.comparing(name -> own.equals(Tokens.TOKEN_PREFIX + name)))
+              .toList();
+      if (found.isEmpty()) {
+        throw CliException.failed(
+            "that user has no sessions and created no tokens; see the BY column of 'skep token ls'");
+      }
+      return found;
+    }
+
+    private static Optional<List<String>> subjectOf(TokenView token) {
+      return Optional.ofNullable(token.session()).map(it -> List.of(it.issuer(), it.subject()));
     }
 
     /** Finds a token by its ID, so that the secret is not part of a request. */

@@ -183,7 +183,7 @@ final class TokenCreateCommand extends ClientCommand {
     }
   }
 
-  private static String describe(IOException failure) {
+  static String describe(IOException failure) {
     return switch (failure) {
       case FileAlreadyExistsException _ -> "the file exists; remove it or use another path";
       case NoSuchFileException _ -> "no such directory";

@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.pki;
 
 import dev.skep.api.Id;
+import dev.skep.api.access.Tokens;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Token;
 import dev.skep.api.pki.CaPin;
@@ -28,10 +29,10 @@ public sealed interface UserCredential {
    *
    * @param reason a message that can be shown to the client
    * @param token the ID of the token that the credential refers to, which may never have existed
-   * @param name that token's name, or empty if the cluster does not remember it
+   * @param user the name under which that token acts, or empty if the cluster does not remember it
    * @param isProven whether only a holder of that token can have presented the credential
    */
-  record Invalid(String reason, Id token, Optional<String> name, boolean isProven)
+  record Invalid(String reason, Id token, Optional<String> user, boolean isProven)
       implements Verdict {}
 
   /** Looks up the credential's token in a cluster state. */
@@ -41,13 +42,14 @@ public sealed interface UserCredential {
   record Bearer(AccessToken token) implements UserCredential {
     @Override
     public Verdict verify(ClusterState state, Instant now) {
-      return find(state, token.id())
+      return state
+          .token(token.id())
           .filter(stored -> isEqual(stored.hash(), token.hash()))
-          .map(stored -> checkExpiry(stored, now))
+          .map(stored -> checkExpiry(state, stored, now))
           .orElseGet(() ->
               new Invalid(
                   state.cluster().filter(this::isPinned).isPresent()
-                      ? "the token was revoked or is incorrect; ask an administrator for a new one"
+                      ? advise(state, "the token was revoked or is incorrect")
                       : "the token belongs to another cluster, or was revoked; check the address"
                           + " and the token",
                   token.id(),
@@ -68,13 +70,14 @@ public sealed interface UserCredential {
   record Certificate(UserIdentity identity, String hash) implements UserCredential {
     @Override
     public Verdict verify(ClusterState state, Instant now) {
-      return find(state, identity.token())
+      return state
+          .token(identity.token())
           .filter(stored -> isEqual(stored.certificateHash(), hash))
-          .map(stored -> checkExpiry(stored, now))
+          .map(stored -> checkExpiry(state, stored, now))
           .orElseGet(() ->
               new Invalid(
                   state.cluster().map(Cluster::id).equals(Optional.of(identity.cluster()))
-                      ? "the client certificate was revoked; ask an administrator for a new one"
+                      ? advise(state, "the client certificate was revoked")
                       : "the client certificate belongs to another cluster; check the address",
                   identity.token(),
                   nameOf(state, identity.token()),
@@ -82,13 +85,19 @@ public sealed interface UserCredential {
     }
   }
 
-  private static Optional<Token> find(ClusterState state, Id id) {
-    return state.resource(Kind.TOKEN, id).map(Token.class::cast);
+  /** A session that has ended cannot be told from a revoked token. */
+  private static String advise(ClusterState state, String problem) {
+    return state.count(Kind.IDENTITYPROVIDER) == 0
+        ? problem + "; ask an administrator for a new one"
+        : problem + ", or its session has ended; run 'skep login', or ask an administrator";
   }
 
   /** Revocation deletes a token, so only its events still have its name. */
   private static Optional<String> nameOf(ClusterState state, Id token) {
-    return state.history().nameOf(Kind.TOKEN, token);
+    return state
+        .token(token)
+        .map(Tokens::userOf)
+        .or(() -> state.history().nameOf(Kind.TOKEN, token).map(Tokens.TOKEN_PREFIX::concat));
   }
 
   private static boolean isEqual(String stored, String presented) {
@@ -96,14 +105,18 @@ public sealed interface UserCredential {
         stored.getBytes(StandardCharsets.US_ASCII), presented.getBytes(StandardCharsets.US_ASCII));
   }
 
-  private static Verdict checkExpiry(Token token, Instant now) {
+  private static Verdict checkExpiry(ClusterState state, Token token, Instant now) {
+    Optional<String> user = Optional.of(Tokens.userOf(token));
+    if (token.session() != null && !Tokens.isValid(state, token, now)) {
+      return new Invalid("the session has ended; run 'skep login'", token.id(), user, true);
+    }
     Instant expiry = token.expiresAt();
     return expiry != null && token.isExpired(now)
         ? new Invalid(
             "token %s expired at %s; ask an administrator for a new one"
                 .formatted(token.meta().name(), expiry.truncatedTo(ChronoUnit.SECONDS)),
             token.id(),
-            Optional.of(token.meta().name()),
+            user,
             true)
         : new Valid(token);
   }

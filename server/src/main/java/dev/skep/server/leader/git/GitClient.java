@@ -127,4 +127,9 @@ public final class GitClient {
       task.cancel(true);
     }
   }
+
+  /** Returns the HTTP proxies of the daemon. */
+  public HttpProxySettings httpProxy() {
+    return httpProxy;
+  }
 }

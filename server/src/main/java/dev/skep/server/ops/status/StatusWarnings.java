@@ -81,6 +81,7 @@ final class StatusWarnings {
             dnsCertificates(state),
             imageUpdates(state),
             commitStatuses(state),
+            sessionRenewals(state),
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
@@ -126,6 +127,14 @@ final class StatusWarnings {
         .map(source -> "Git source " + source.meta().name() + ": " + source.reportProblem())
         .sorted()
         .map(message -> Warning.of(WarningReason.COMMIT_STATUS_FAILED, message));
+  }
+
+  private static Stream<Warning> sessionRenewals(ClusterState state) {
+    return state
+        .identityProviders()
+        .filter(provider -> !provider.problem().isEmpty())
+        .map(provider -> "identity provider " + provider.meta().name() + ": " + provider.problem())
+        .map(message -> Warning.of(WarningReason.SESSION_RENEWAL_FAILED, message));
   }
 
   /** Hosts without routes come first, because the list of routes does not show them. */

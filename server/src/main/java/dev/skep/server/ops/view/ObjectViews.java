@@ -3,9 +3,11 @@ package dev.skep.server.ops.view;
 import dev.skep.admission.policy.PolicyReview;
 import dev.skep.admission.policy.SchemaValidator;
 import dev.skep.api.Id;
+import dev.skep.api.access.Tokens;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
@@ -14,6 +16,7 @@ import dev.skep.api.model.Payload;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
+import dev.skep.api.pki.CaPin;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
@@ -23,6 +26,7 @@ import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.IdentityProviderView;
 import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -32,6 +36,7 @@ import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.controllers.health.NotificationHealth;
+import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -58,6 +63,29 @@ public final class ObjectViews {
         .sorted(Comparator.comparing(resource -> resource.meta().name()))
         .map(view)
         .toList();
+  }
+
+  /** Returns the view of an identity provider. */
+  public static IdentityProviderView of(ClusterState state, IdentityProvider provider) {
+    String hosts =
+        state.nodesById().stream()
+            .flatMap(node -> Stream.ofNullable(node.manager()))
+            .map(manager -> "https://" + manager.apiAddress())
+            .collect(Collectors.joining(","));
+    String pin = CaPin.of(Pem.certificate(state.cluster().orElseThrow().trust().caCertificate()));
+    return new IdentityProviderView(
+        provider.id().toString(),
+        provider.meta().name(),
+        provider.meta().labels(),
+        ManifestSpecs.of(provider),
+        provider.meta().createdAt(),
+        state
+            .tokens()
+            .filter(it -> it.session() != null && it.session().provider().equals(provider.id()))
+            .filter(it -> Tokens.isValid(state, it, state.time()))
+            .count(),
+        "--host %s --ca-pin %s".formatted(hosts, pin),
+        provider.problem());
   }
 
   /** Returns the name of an object, or its ID if the object no longer exists. */

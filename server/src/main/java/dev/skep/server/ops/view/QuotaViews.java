@@ -2,6 +2,7 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.IdentityProvider;
 import dev.skep.api.model.Quota;
 import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterLimits;
@@ -50,7 +51,9 @@ public final class QuotaViews {
   static List<QuotaView> ofStack(ClusterState state, String stack, Access client) {
     Stream<Holder> tokens =
         client.isAdmin()
-            ? state.resources(Kind.TOKEN).map(token -> holder((Token) token))
+            ? Stream.concat(
+                state.tokens().filter(it -> it.session() == null).map(QuotaViews::holder),
+                state.identityProviders().flatMap(QuotaViews::holders))
             : Stream.of(new Holder("your token", client));
     Stream<QuotaView> quotas =
         Stream.concat(tokens, state.gitSources().map(QuotaViews::holder))
@@ -68,6 +71,11 @@ public final class QuotaViews {
 
   private static Holder holder(Token token) {
     return new Holder("token " + token.meta().name(), token.access());
+  }
+
+  private static Stream<Holder> holders(IdentityProvider provider) {
+    return provider.spec().rules().stream()
+        .map(it -> new Holder("rule " + provider.meta().name() + "/" + it.name(), it.access()));
   }
 
   private static Holder holder(GitSource source) {

@@ -13,11 +13,14 @@ import dev.skep.server.cluster.pki.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyStore;
 import java.security.SecureRandom;
 import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -39,8 +42,12 @@ public final class TlsReceiver implements AutoCloseable {
   private final HttpsServer server;
 
   private TlsReceiver(int port, HttpsConfigurator tls, HttpHandler handler) {
+    this(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), tls, handler);
+  }
+
+  private TlsReceiver(InetSocketAddress address, HttpsConfigurator tls, HttpHandler handler) {
     try {
-      server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
+      server = HttpsServer.create(address, 0);
       server.setHttpsConfigurator(tls);
     } catch (IOException e) {
       throw new IllegalStateException(e);
@@ -57,6 +64,14 @@ public final class TlsReceiver implements AutoCloseable {
    */
   public static TlsReceiver named(int port, String name, HttpHandler handler) {
     return new TlsReceiver(port, new HttpsConfigurator(context(name, Instant.now())), handler);
+  }
+
+  /** Starts a receiver on a free port of an IPv4 address, with a valid certificate. */
+  public static TlsReceiver at(String address, HttpHandler handler) {
+    return new TlsReceiver(
+        new InetSocketAddress(address, 0),
+        new HttpsConfigurator(context(address, Instant.now())),
+        handler);
   }
 
   /** Starts a receiver whose certificate has expired. */
@@ -80,12 +95,23 @@ public final class TlsReceiver implements AutoCloseable {
     return new TlsReceiver(0, requiringClientCertificate, handler);
   }
 
+  /** Writes {@code cert.pem} and {@code key.pem} for another server on the loopback address. */
+  public static void writeCertificate(Path directory) throws IOException {
+    KeyPair pair = EcKeys.generate();
+    Files.writeString(
+        directory.resolve("cert.pem"), Pem.of(issue(pair, "127.0.0.1", Instant.now())));
+    Files.writeString(directory.resolve("key.pem"), Pem.of(pair.getPrivate()));
+  }
+
+  private static X509Certificate issue(KeyPair pair, String name, Instant issuedAt) {
+    NodeIdentity identity = new NodeIdentity(new Id(0, 1), new Id(0, 2), Node.Role.MANAGER);
+    return PRIVATE_CA.issueCertificate(
+        pair.getPublic(), identity, List.of(name), issuedAt, Duration.ofDays(1), RANDOM);
+  }
+
   private static SSLContext context(String name, Instant issuedAt) {
     KeyPair pair = EcKeys.generate();
-    NodeIdentity identity = new NodeIdentity(new Id(0, 1), new Id(0, 2), Node.Role.MANAGER);
-    Certificate certificate =
-        PRIVATE_CA.issueCertificate(
-            pair.getPublic(), identity, List.of(name), issuedAt, Duration.ofDays(1), RANDOM);
+    Certificate certificate = issue(pair, name, issuedAt);
     try {
       KeyStore store = KeyStore.getInstance("JKS");
       store.load(null, null);
@@ -111,7 +137,10 @@ public final class TlsReceiver implements AutoCloseable {
   }
 
   public String address() {
-    return "https://127.0.0.1:" + server.getAddress().getPort();
+    return "https://"
+        + server.getAddress().getAddress().getHostAddress()
+        + ":"
+        + server.getAddress().getPort();
   }
 
   @Override

@@ -18,6 +18,7 @@ import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.codec.SessionCodec;
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.SignIn;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.data.DataRendezvous;
@@ -65,7 +66,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The server that a manager exposes to other nodes on a single TLS 1.3 port. It provides enrollment
  * to nodes with a join token, sessions and certificate renewal to members, and the API to managers
- * and to users with an access token. It also receives the webhooks of Git servers.
+ * and to users with an access token. It also receives sign-ins, and the webhooks of Git servers.
  */
 final class ClusterServer implements AutoCloseable {
 
@@ -224,6 +225,11 @@ final class ClusterServer implements AutoCloseable {
     }
     if (String.valueOf(request.path()).startsWith(PushWebhook.PATH)) {
       webhook.receive(request).thenAccept(response -> respondToWebhook(request, response));
+      return;
+    }
+    if (SignIn.isPath(request.path())) {
+      request.end().onSuccess(_ -> anonymousConnections.onRequestReceived(request.connection()));
+      api.handle(request);
       return;
     }
     if (UserRequests.hasCredential(request) && !NODE_PATHS.contains(request.path())) {

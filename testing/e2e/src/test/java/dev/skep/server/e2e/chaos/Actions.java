@@ -23,6 +23,10 @@ final class Actions {
           Operation.of("rollback", Actions::rollBack, Resource.STACK),
           Operation.of("bad commit", Actions::commitAndRevert, Resource.REPOSITORY),
           Operation.of("move tag", Actions::moveTag, Resource.TAG),
+          Operation.of(
+              "sign in",
+              (workload, _, step) ->
+                  workload.signIns().exchangeEverywhere(step.choose(List.of(true, false)))),
           Operation.of("drain", Actions::drain),
           Operation.of("update members", Actions::updateMembers, Resource.MEMBERS),
           Operation.of("move", Actions::move),

@@ -176,6 +176,7 @@ public final class Chaos {
     if (schedule.isPresent()) {
       workload.deployMembers();
       workload.deployFollower();
+      workload.addIdentityProvider();
     }
     try (Clients _ = new Clients(cluster, recorder, workload.orders());
         Footprints _ =

@@ -209,6 +209,11 @@ final class ChaosCluster implements AutoCloseable {
     return orNoResult(() -> cli(host, arguments).run(TIMEOUT));
   }
 
+  /** Runs the CLI with a text on its standard input. */
+  ExecResult skepWithInput(String input, Host host, String... arguments) {
+    return orNoResult(() -> cli(host, arguments).withInput(input).run(TIMEOUT));
+  }
+
   private Command cli(Host host, String... arguments) {
     return Command.of(List.of(distribution.resolve("bin/skep").toString()), arguments)
         .withEnvironment(

@@ -29,6 +29,7 @@ interface Check {
           new LoopbackPortCheck(),
           new PushCheck(),
           new FileCopyCheck(),
+          new TokenExchangeCheck(),
           new LeftoverCheck(),
           new FootprintCheck(),
           new RecoveryCheck());

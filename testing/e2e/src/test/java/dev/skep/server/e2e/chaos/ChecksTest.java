@@ -333,6 +333,15 @@ class ChecksTest {
   }
 
   @Test
+  void idTokenStartsAtMostOneSession() {
+    events.add(new Event.TokenExchange(at(1), 0));
+    events.add(new Event.TokenExchange(at(2), 1));
+    assertThat(violations()).isEmpty();
+    events.add(new Event.TokenExchange(at(3), 2));
+    assertViolation("TokenExchangeCheck", "2 sessions");
+  }
+
+  @Test
   void confirmedImageMustRun() {
     events.add(new ImageRun(at(1), "app:1", "node-2", true, ""));
     assertThat(violations()).isEmpty();

@@ -283,6 +283,13 @@ sealed interface Event {
    */
   record FileCopy(Instant start, boolean confirmed, boolean identical) implements Event {}
 
+  /**
+   * The concurrent exchanges of one ID token.
+   *
+   * @param sessions the number of those that succeeded
+   */
+  record TokenExchange(Instant start, long sessions) implements Event {}
+
   /** A fault that hit a transfer in the intended phase. */
   record Interrupted(Instant start) implements Event {}
 

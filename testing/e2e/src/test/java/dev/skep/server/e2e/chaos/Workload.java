@@ -75,6 +75,7 @@ final class Workload implements AutoCloseable {
   private final Orders orders;
   private final SharedLog memberLog;
   private final Receiver receiver;
+  private final SignIns signIns;
   private final GitServer git;
   private final GitServer.Repository repository;
 
@@ -91,6 +92,7 @@ final class Workload implements AutoCloseable {
     this.orders = new Orders(recorder, shared);
     this.memberLog = new SharedLog(shared.resolve("members.log"));
     this.receiver = new Receiver(cluster.bed().gateway(), recorder);
+    this.signIns = new SignIns(cluster, recorder);
     this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
     this.repository = git.create(SOURCE);
   }
@@ -121,6 +123,10 @@ final class Workload implements AutoCloseable {
 
   Receiver receiver() {
     return receiver;
+  }
+
+  SignIns signIns() {
+    return signIns;
   }
 
   Backups backups() {
@@ -201,6 +207,13 @@ final class Workload implements AutoCloseable {
     cluster
         .skep("apply", "-f", render("follower.yml").toString(), "--wait", "--timeout=3m")
         .orThrow();
+  }
+
+  /** Adds the identity provider of a pipeline. */
+  void addIdentityProvider() {
+    Path manifest = write(files.resolve("provider.yml"), signIns.manifest());
+    cluster.skep("apply", "-f", manifest.toString()).orThrow();
+    signIns.start();
   }
 
   /** Pushes a new image with the followed tag. */
@@ -410,6 +423,7 @@ final class Workload implements AutoCloseable {
   @Override
   public void close() {
     receiver.close();
+    signIns.close();
     git.close();
   }
 }

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.leader.identity;
+
+import org.jspecify.annotations.NullMarked;
