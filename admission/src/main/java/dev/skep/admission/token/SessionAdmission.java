@@ -40,7 +40,7 @@ public final class SessionAdmission {
   private SessionAdmission() {}
 
   /**
-   * What a provider has confirmed.
+   * The claims that a provider has confirmed.
    *
    * @param provider the provider with whose settings the ID token was verified
    * @param at a time before the provider was asked

@@ -37,7 +37,7 @@ public record Claims(Map<String, List<String>> values) {
           "event_name", List.of("push", "release", "schedule", "workflow_dispatch"),
           "pipeline_source", List.of("push", "web", "schedule", "api", "trigger"));
 
-  /** The standard claims that many strangers share, or that users choose themselves. */
+  /** The standard claims that unrelated users share, or that users choose themselves. */
   private static final Set<String> SHARED_CLAIMS =
       Set.of(
           ("iss aud azp typ acr amr ver scope email_verified phone_number phone_number_verified"
@@ -162,7 +162,7 @@ public record Claims(Map<String, List<String>> values) {
   }
 
   /**
-   * Returns why strangers could match a rule, or empty if one of its claims identifies the users.
+   * Returns why outsiders could match a rule, or empty if one of its claims identifies the users.
    * The check is the same for all providers, because skep cannot know who can register at one.
    */
   public static Optional<String> findProblem(Rule rule) {
@@ -180,7 +180,7 @@ public record Claims(Map<String, List<String>> values) {
         rule.appliesToPipelines()
             ? "rule %s can match the pipelines of any repository; set one of these claims without '*': %s"
                 .formatted(rule.name(), String.join(", ", PIPELINE_CLAIMS))
-            : "rule %s can match anybody who has an account at the provider; require a claim such as groups or sub without '*', or an email at your own domain, such as '*@example.com'"
+            : "rule %s can match any account at the provider; require a claim such as groups or sub without '*', or an email at your own domain, such as '*@example.com'"
                 .formatted(rule.name()));
   }
 

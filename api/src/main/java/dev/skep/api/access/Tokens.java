@@ -22,7 +22,7 @@ public final class Tokens {
     return token.session() == null ? TOKEN_PREFIX + token.meta().name() : token.createdBy();
   }
 
-  /** Returns whether a text is a user name, or what follows the name's prefix and provider. */
+  /** Returns whether a string equals a user name, with or without its prefix and provider. */
   public static boolean isUser(String name, String text) {
     return name.equals(text)
         || name.equals(TOKEN_PREFIX + text)

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What distinguishes a {@link Token} that a person or a pipeline has obtained from an {@link
+ * The origin of a {@link Token} that a person or a pipeline has obtained from an {@link
  * IdentityProvider}.
  *
  * @param provider the provider's ID

@@ -137,7 +137,7 @@ export const isSignedIn = async () => Boolean(sessionKey()) && whoami().then(() 
 
 /** Ends the session and opens the sign-in page. Without its key, a session is unusable even if the request fails. */
 export async function signOut({ session }) {
-  // A provider's session expires by itself if the cluster cannot end it now.
+  // A provider's session expires anyway, so a failure is ignored.
   if (session) await post('/logout', {}, AbortSignal.timeout(3_000)).catch(() => {});
   const response = fetchInSession('/sign-out', { method: 'POST' });
   if (sessionKey()) localStorage.removeItem(SESSION_KEY);

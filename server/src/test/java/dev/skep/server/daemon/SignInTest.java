@@ -360,12 +360,12 @@ class SignInTest {
       delimiter = '|',
       textBlock =
           """
-          claims: {}                                              | can match anybody
-          claims: {sub: "*"}                                      | can match anybody
-          claims: {groups: [ops, "acme*"]}                        | can match anybody
-          claims: {email: "*example.com"}                         | can match anybody
-          claims: {email: "*@gmail.com"}                          | can match anybody
-          claims: {email_verified: true, preferred_username: ann} | can match anybody
+          claims: {}                                              | can match any account
+          claims: {sub: "*"}                                      | can match any account
+          claims: {groups: [ops, "acme*"]}                        | can match any account
+          claims: {email: "*example.com"}                         | can match any account
+          claims: {email: "*@gmail.com"}                          | can match any account
+          claims: {email_verified: true, preferred_username: ann} | can match any account
           audience: ci, claims: {ref: main, sub: "repo:acme/*"}   | any repository
           audience: skep, claims: {sub: a}                        | must differ from 'clientId'
           claims: {sub: a}, createTokens: true                    | requires the admin role

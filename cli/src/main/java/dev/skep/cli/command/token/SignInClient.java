@@ -185,6 +185,7 @@ final class SignInClient {
 
   private static CliException timedOut() {
     return CliException.failed(
-        "nobody signed in within %d minutes; run the command again".formatted(TIMEOUT.toMinutes()));
+        "the sign-in did not finish within %d minutes; run the command again"
+            .formatted(TIMEOUT.toMinutes()));
   }
 }

@@ -85,7 +85,7 @@ public sealed interface UserCredential {
     }
   }
 
-  /** A session that has ended cannot be told from a revoked token. */
+  /** A session that has ended looks like a revoked token. */
   private static String advise(ClusterState state, String problem) {
     return state.count(Kind.IDENTITYPROVIDER) == 0
         ? problem + "; ask an administrator for a new one"

@@ -7,7 +7,7 @@ package dev.skep.server.leader.identity;
 public final class ProviderException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** What a failure says about the user. */
+  /** The categories of failures. */
   public enum Type {
     /** The provider refuses the user, or a token is invalid. */
     REJECTED,
@@ -31,7 +31,7 @@ public final class ProviderException extends Exception {
     this.type = type;
   }
 
-  /** Returns what the failure says about the user. */
+  /** Returns the category of the failure. */
   public Type type() {
     return type;
   }

@@ -19,8 +19,8 @@ public final class IssuerCheck {
   private IssuerCheck() {}
 
   /**
-   * Returns the manifests with a warning for each provider that does not respond. The same apply
-   * may deploy it. This method blocks, and must be called only for an administrator's request.
+   * Returns the manifests with a warning for each unreachable provider, which the same apply may
+   * deploy. This method blocks, and must be called only for an administrator's request.
    *
    * @throws RejectedException if a provider's document contradicts its manifest
    */

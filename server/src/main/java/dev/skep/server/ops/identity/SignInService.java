@@ -53,7 +53,7 @@ public final class SignInService {
   private final InstantSource clock;
   private final RandomGenerator random = new SecureRandom();
 
-  /** Keeps strangers from using up a provider's rate limit, which the renewals need. */
+  /** Keeps anonymous clients from using up a provider's rate limit, which the renewals need. */
   private final TokenBucket providerRequests =
       new TokenBucket(Duration.ofMillis(200), 50, System.nanoTime());
 

@@ -209,7 +209,7 @@ final class ChaosCluster implements AutoCloseable {
     return orNoResult(() -> cli(host, arguments).run(TIMEOUT));
   }
 
-  /** Runs the CLI with a text on its standard input. */
+  /** Runs the CLI with the given standard input. */
   ExecResult skepWithInput(String input, Host host, String... arguments) {
     return orNoResult(() -> cli(host, arguments).withInput(input).run(TIMEOUT));
   }

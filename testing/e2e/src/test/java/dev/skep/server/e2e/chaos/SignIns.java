@@ -46,7 +46,7 @@ final class SignIns implements AutoCloseable {
     exchange(cluster.availableManager(), provider.sign("skep", Map.of())).orThrow();
   }
 
-  /** Presents one ID token to all managers at once, sometimes after a rotation of the key. */
+  /** Presents one ID token to all managers concurrently, sometimes after a rotation of the key. */
   void exchangeEverywhere(boolean rotate) {
     if (rotate) {
       provider.rotateKey();
