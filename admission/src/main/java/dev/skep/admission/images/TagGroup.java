@@ -192,7 +192,10 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
         .findFirst()
         .map(it ->
             new Hold(
-                "it depends on service " + it.meta().name() + ", which does not run that digest",
+                "it depends on service %s, which %s that digest"
+                    .formatted(
+                        it.meta().name(),
+                        it.tagStatus().wasRolledBack(digest) ? "has rolled back" : "does not run"),
                 null));
   }
 

@@ -111,7 +111,7 @@ public final class SessionAdmission {
             confirmed.at().plus(pipeline ? Session.PIPELINE_LIFETIME : Session.VALIDITY),
             session);
     tx.create(token);
-    String message = token.createdBy() + " signed in " + describe(match.rule());
+    String message = "signed in " + describe(match.rule());
     return tx.event(token, EventReason.SESSION_STARTED, message).build();
   }
 
@@ -248,7 +248,7 @@ public final class SessionAdmission {
     Instant now = tx.request().receivedAt();
     Instant retainUntil = sessionOf(token).retainUntil();
     if (!hasEnded(token)) {
-      String message = "the session of %s ended, because %s".formatted(token.createdBy(), reason);
+      String message = "ended the session of %s, because %s".formatted(token.createdBy(), reason);
       tx.event(token, EventReason.SESSION_ENDED, message);
     }
     if (retainUntil == null || !retainUntil.isAfter(now)) {

@@ -42,13 +42,14 @@ public record Claims(Map<String, List<String>> values) {
       Set.of(
           ("iss aud azp typ acr amr ver scope email_verified phone_number phone_number_verified"
                   + " name given_name family_name middle_name nickname preferred_username profile"
-                  + " picture website gender birthdate zoneinfo locale")
+                  + " picture website gender birthdate zoneinfo locale address")
               .split(" "));
 
   /** The largest services at which anyone can get an address. */
   private static final Pattern PUBLIC_MAIL =
       Pattern.compile(
-          "(gmail|googlemail|outlook|hotmail|live|yahoo|aol|icloud|gmx|proton|protonmail|yandex|qq)"
+          "(gmail|googlemail|outlook|hotmail|live|msn|yahoo|aol|icloud|me|gmx|web|mail|t-online|pm"
+              + "|proton|protonmail|tuta|tutanota|fastmail|zoho|yandex|qq|163|126)"
               + "(\\.com?)?\\.[a-z]+");
 
   private static final int MAX_USER_LENGTH = 200;
@@ -156,9 +157,19 @@ public record Claims(Map<String, List<String>> values) {
         .distinct()
         .map(claim ->
             values.containsKey(claim)
-                ? claim + "=" + Strings.storedLine(String.join(",", values.get(claim)), 200)
+                ? claim
+                    + "="
+                    + Strings.storedLine(String.join(",", values.get(claim)), 200)
+                    + (pipeline && isUntrustedTrigger(claim)
+                        ? ", which matches only a rule that names it"
+                        : "")
                 : "no " + (claim.equals(EMAIL) ? "verified email" : claim))
         .collect(Collectors.joining("; "));
+  }
+
+  private boolean isUntrustedTrigger(String claim) {
+    List<String> trusted = TRUSTED_TRIGGERS.get(claim);
+    return trusted != null && !trusted.containsAll(values.getOrDefault(claim, List.of()));
   }
 
   /**
@@ -171,7 +182,7 @@ public record Claims(Map<String, List<String>> values) {
             .filter(it ->
                 rule.appliesToPipelines()
                     ? PIPELINE_CLAIMS.contains(it.getKey())
-                    : !SHARED_CLAIMS.contains(it.getKey()))
+                    : !SHARED_CLAIMS.contains(it.getKey().split("\\.", 2)[0]))
             .anyMatch(it -> it.getValue().stream().allMatch(p -> identifies(it.getKey(), p)));
     if (restricted) {
       return Optional.empty();

@@ -158,7 +158,12 @@ public final class SignInEndpoint {
       String message = provider.getMessage();
       switch (provider.type()) {
         case REJECTED, PENDING -> reject(request, 403, ErrorResponse.REJECTED, message);
-        case UNSUPPORTED -> reject(request, 501, ErrorResponse.UNSUPPORTED, message);
+        // The client continues with another flow, so this is no failed sign-in.
+        case UNSUPPORTED ->
+            ConnectionGuard.reject(
+                request,
+                501,
+                ApiCodec.encode(ErrorResponse.of(ErrorResponse.UNSUPPORTED, message)));
         case SLOW_DOWN -> reject(request, 429, ErrorResponse.RATE_LIMITED, message);
         case UNAVAILABLE, INVALID_DISCOVERY ->
             reject(

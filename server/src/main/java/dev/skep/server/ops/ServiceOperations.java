@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
@@ -14,6 +15,7 @@ import dev.skep.admission.stack.StackAdmission;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -278,13 +280,18 @@ public final class ServiceOperations {
   }
 
   /**
-   * Returns the policy violations of a committed change, and the consequences that would require
-   * force. Other advice is omitted, so that the responses to ordinary requests equal Swarm's.
+   * Returns the policy violations of a committed change, the consequences that would require force,
+   * and overridden image settings. Other advice is omitted, so that the responses to ordinary
+   * requests equal Swarm's.
    */
   private static List<String> messages(ChangeRequest change, SubmitResult result) {
-    return Stream.concat(
+    return Stream.of(
             change.violations(result.admitted()).map(Problem::message),
-            ImpactReview.harms(result.admitted()).stream())
+            ImpactReview.harms(result.admitted()).stream(),
+            result.admitted().warnings().stream()
+                .filter(warning -> warning.reason() == ChangeRisk.IMAGE_UPDATE_FORCED)
+                .map(AdmissionWarning::message))
+        .flatMap(Function.identity())
         .toList();
   }
 

@@ -365,6 +365,7 @@ class SignInTest {
           claims: {groups: [ops, "acme*"]}                        | can match any account
           claims: {email: "*example.com"}                         | can match any account
           claims: {email: "*@gmail.com"}                          | can match any account
+          claims: {address.country: DE}                           | can match any account
           claims: {email_verified: true, preferred_username: ann} | can match any account
           audience: ci, claims: {ref: main, sub: "repo:acme/*"}   | any repository
           audience: skep, claims: {sub: a}                        | must differ from 'clientId'

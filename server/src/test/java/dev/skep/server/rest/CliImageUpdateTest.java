@@ -158,7 +158,8 @@ class CliImageUpdateTest {
 
     assertThat(digests()).containsOnly(digest(1));
     assertThat(cli.runOk("service", "ps", "t_web", "-q").lines()).hasSize(1);
-    assertThat(cli.runOk("image", "outdated")).contains("it depends on service s_web");
+    assertThat(cli.runOk("image", "outdated"))
+        .contains("it depends on service s_web, which has rolled back");
     cli.runOk("apply", "-f", "a.yml", "-s", "t", "--wait");
     assertThat(digests()).containsOnly(digest(1));
 

@@ -31,6 +31,7 @@ class RotationTest {
           "DatabaseFailoversIT",
           "DatabaseMovesIT",
           "GuestHostIT",
+          "KeycloakIT",
           "NodeRebootIT",
           "PatroniIT",
           "PlantedBugsTest",

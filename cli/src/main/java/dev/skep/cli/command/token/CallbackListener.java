@@ -2,6 +2,7 @@ package dev.skep.cli.command.token;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.skep.cli.command.base.Invocation;
 import java.io.BufferedInputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -62,14 +63,19 @@ final class CallbackListener implements AutoCloseable {
   }
 
   /** Also accepts the address that a user copies from a browser on another computer. */
-  void acceptPasted(InputStream input, String state) {
+  void acceptPasted(Invocation invocation, String state) {
     Thread.ofVirtual()
         .start(() ->
-            new BufferedReader(new InputStreamReader(input, UTF_8))
+            new BufferedReader(new InputStreamReader(invocation.in(), UTF_8))
                 .lines()
-                .flatMap(line -> parse(line, path, state).stream())
-                .findFirst()
-                .ifPresent(callback::complete));
+                .filter(line -> !line.isBlank())
+                .forEach(line ->
+                    parse(line, path, state)
+                        .ifPresentOrElse(
+                            callback::complete,
+                            () ->
+                                invocation.printNotice(
+                                    "That is not the last address of this sign-in. Paste all of it."))));
   }
 
   /** Waits for the callback. Any web page can send other requests, so they are ignored. */

@@ -158,7 +158,7 @@ final class SignInClient {
       if (browser.filter(command -> open(command, page.url())).isEmpty()) {
         invocation.printNotice(
             "On another computer, the browser ends at a page of 127.0.0.1 that does not load. Paste its address here.");
-        listener.acceptPasted(invocation.in(), page.state());
+        listener.acceptPasted(invocation, page.state());
       }
       Map<String, String> callback =
           listener.await(page.state(), TIMEOUT).orElseThrow(SignInClient::timedOut);

@@ -89,7 +89,10 @@ public final class TokenCommands extends CommandGroup {
       List<TokenView> all = daemon().list(Listing.TOKENS.path() + "?fresh=true", TokenView.class);
       Set<List<String>> subjects =
           all.stream()
-              .filter(token -> Tokens.isUser(token.createdBy(), user))
+              .filter(token ->
+                  Tokens.isUser(token.createdBy(), user)
+                      || (token.session() != null
+                          && user.equalsIgnoreCase(token.session().claims().get("email"))))
               .flatMap(token -> subjectOf(token).stream())
               .collect(Collectors.toSet());
       IdentityView caller = daemon().get("/whoami", IdentityView.class);

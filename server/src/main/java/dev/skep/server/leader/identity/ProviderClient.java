@@ -277,7 +277,8 @@ public final class ProviderClient {
           new ProviderException(Type.REJECTED, message);
       case "invalid_client", "unauthorized_client" ->
           new ProviderException(
-              Type.UNAVAILABLE, message + "; check 'clientId' and 'clientSecret'");
+              Type.UNAVAILABLE,
+              message + "; if a new sign-in fails too, check 'clientId' and 'clientSecret'");
       case "invalid_scope" -> new ProviderException(Type.UNAVAILABLE, message + "; check 'scopes'");
       default -> new ProviderException(Type.UNAVAILABLE, message);
     };
