@@ -275,7 +275,7 @@ class LayeringTest {
   void onlyWaiterSleepsInCliCommands() {
     // These classes pace a stream, a screen or a connection, and wait for no operation.
     String exempt =
-        "Reconnector|ClientCommand|TopSession|WindowsConsole|ExecCommand|ProcessStreams|OneOffSession|PortForwardCommand";
+        "Reconnector|ClientCommand|TopSession|WindowsConsole|ExecCommand|ProcessStreams|OneOffSession|PortForwardCommand|SignInClient";
     noClasses()
         .that()
         .resideInAnyPackage("dev.skep.cli.command..", "dev.skep.cli.progress..")
@@ -334,6 +334,7 @@ class LayeringTest {
         "com.google.re2j..",
         "org.eclipse.jgit..",
         "org.shredzone.acme4j..",
+        "org.jose4j..",
         "org.apache.sshd..",
         "org.slf4j..",
         "ch.qos.logback..",
@@ -354,7 +355,7 @@ class LayeringTest {
 
   /**
    * Code outside the byte-level proxy reaches an engine only through {@code DockerEngine}. The
-   * exempt classes connect to other daemons, webhook receivers, or container ports.
+   * exempt classes connect to other daemons, external services, or container ports.
    */
   @Test
   void daemonHasOneEngineClient() {
@@ -365,7 +366,7 @@ class LayeringTest {
         .resideOutsideOfPackages("dev.skep.server.engineproxy", "dev.skep.server.cluster..")
         .and()
         .haveNameNotMatching(
-            ".*\\.(NodeApiClient|WebhookClient|AcmeTransport|RegistrySession|HostSelfCheck.Probe|HostTunnelTarget|UnixListener|MasterSocket|TransferLink)")
+            ".*\\.(NodeApiClient|WebhookClient|AcmeTransport|RegistrySession|ProviderConnection|HostSelfCheck.Probe|HostTunnelTarget|UnixListener|MasterSocket|TransferLink)")
         .should()
         .callCodeUnitWhere(
             DescribedPredicate.describe(

@@ -264,13 +264,13 @@ public final class ProviderClient {
   }
 
   /** Interprets an error code (RFC 6749, section 5.2). The description could quote a token. */
-  public static ProviderException errorOf(int status, String error) {
-    if (!error.matches("[a-z_]{1,40}") || status >= HttpURLConnection.HTTP_INTERNAL_ERROR) {
+  public static ProviderException errorOf(int status, String code) {
+    if (!code.matches("[a-z_]{1,40}") || status >= HttpURLConnection.HTTP_INTERNAL_ERROR) {
       return new ProviderException(
           Type.UNAVAILABLE, "the provider responded with status " + status);
     }
-    String message = "the provider responded with " + error;
-    return switch (error) {
+    String message = "the provider responded with " + code;
+    return switch (code) {
       case "authorization_pending" -> new ProviderException(Type.PENDING, message);
       case "slow_down" -> new ProviderException(Type.SLOW_DOWN, message);
       case "invalid_grant", "access_denied", "expired_token" ->
