@@ -4866,6 +4866,9 @@ components:
         subject:
           type: string
           description: The `sub` claim.
+        user:
+          type: string
+          description: The user's name at the last renewal, which can differ from that at the sign-in.
         rule:
           type: string
           description: The name of the rule that has matched.
@@ -4880,6 +4883,59 @@ components:
           type: string
           format: date-time
           description: When the session ends unless it is renewed.
+    SignInParameters:
+      description: The body of a sign-in request. A value that a request does not need is empty.
+      type: object
+      properties:
+        provider:
+          type: string
+        redirectUri:
+          type: string
+        verifier:
+          type: string
+        callback:
+          type: object
+          additionalProperties: { type: string }
+        deviceCode:
+          type: string
+        idToken:
+          type: string
+        certificate:
+          type: boolean
+    SignInProviders:
+      description: The names of the providers with which people can sign in.
+      type: object
+      properties:
+        names:
+          type: array
+          items: { type: string }
+    SignInAuthorization:
+      description: A sign-in that waits for the user.
+      type: object
+      properties:
+        url:
+          type: string
+        verifier:
+          type: string
+        state:
+          type: string
+        userCode:
+          type: string
+        deviceCode:
+          type: string
+        intervalSeconds:
+          type: integer
+          format: int64
+    SignInResult:
+      description: A new session. Both parts are absent while the user has not confirmed a device.
+      type: object
+      properties:
+        credentials:
+          $ref: "#/components/schemas/TokenViewCredentials"
+        identity:
+          $ref: "#/components/schemas/IdentityView"
+        slowDown:
+          type: boolean
     IdentityProviderView:
       description: An OpenID Connect provider.
       type: object
@@ -6284,6 +6340,9 @@ components:
         session:
           $ref: "#/components/schemas/SessionView"
           description: The origin of a session. Absent if an administrator has created the token.
+        owner:
+          type: string
+          description: The issuer and subject of the user whose session this is or who created the token in a session, or else empty.
     TokenViewCreateRequest:
       description: A request to create an access token.
       type: object

@@ -22,6 +22,7 @@ import dev.skep.admission.service.StandbyCheck;
 import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
+import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.intent.DesiredFloatingAddress;
@@ -221,16 +222,14 @@ public final class ApplySetAdmission {
   }
 
   /**
-   * Removes members of the set. Stacks, backups, the Ingress and floating addresses are removed
-   * first, because they use the other objects.
+   * Removes members of the set. Stacks and the users of credentials are removed first, because they
+   * use the other objects.
    */
   private void removeAll(List<Resource> toRemove) {
     List<Resource> ordered = new ArrayList<>(toRemove);
     ordered.sort(
         Comparator.comparing((Resource resource) -> resource.kind() != Kind.STACK)
-            .thenComparing(resource -> resource.kind() != Kind.BACKUP)
-            .thenComparing(resource -> resource.kind() != Kind.INGRESS)
-            .thenComparing(resource -> resource.kind() != Kind.FLOATINGADDRESS)
+            .thenComparing(resource -> !ClusterCredential.USER_KINDS.contains(resource.kind()))
             .thenComparing(Resource::kind)
             .thenComparing(resource -> resource.meta().name()));
     for (Resource resource : ordered) {
@@ -266,6 +265,7 @@ public final class ApplySetAdmission {
     ResourceReferences references = ResourceConsumers.after(state, tx);
     references
         .checkCredentials(resource)
+        .or(() -> ClusterCredential.checkDeletion(tx.credentialUsersAfter(state), resource))
         .ifPresent(use -> {
           throw Rejection.failedPrecondition(use);
         });

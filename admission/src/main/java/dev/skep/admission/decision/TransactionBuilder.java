@@ -3,6 +3,7 @@ package dev.skep.admission.decision;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
+import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
@@ -293,6 +294,11 @@ public final class TransactionBuilder {
   /** Returns the floating addresses that exist after the transaction. */
   public Stream<FloatingAddress> floatingAddressesAfter(ClusterState state) {
     return after(FloatingAddress.class, state.floatingAddresses());
+  }
+
+  /** Returns the objects that can refer to secrets by name after the transaction. */
+  public Stream<Resource> credentialUsersAfter(ClusterState state) {
+    return after(Resource.class, ClusterCredential.users(state));
   }
 
   private <T extends Resource> Stream<T> after(Class<T> type, Stream<T> stored) {

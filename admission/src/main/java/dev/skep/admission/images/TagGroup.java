@@ -151,7 +151,7 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
 
   /** Returns why neither an apply nor an automatic update may give the group a digest. */
   public Optional<Hold> hold(ImageUpdateSpec settings, String digest, Instant now) {
-    if (services.stream().anyMatch(it -> it.tagStatus().wasRolledBack(digest))) {
+    if (services.stream().anyMatch(it -> hasRolledBack(it, digest))) {
       return Optional.of(new Hold("that digest was rolled back", null));
     } else if (settings.mode() == ImageUpdateSpec.Mode.NOTIFY) {
       return Optional.of(new Hold("its image_update mode is notify", null));
@@ -184,10 +184,8 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
   }
 
   /** A stack takes a digest only after the dependencies with the same tag have rolled it out. */
-  private Optional<Hold> awaitDependencies(String digest) {
-    return StackDependency.of(spec(services.getFirst()))
-        .flatMap(dependency -> state.servicesOf(dependency).stream())
-        .filter(it -> spec(it).followsTag() && spec(it).image().tagged().equals(tag))
+  public Optional<Hold> awaitDependencies(String digest) {
+    return dependencies()
         .filter(it -> !spec(it).isTriggeredJob() && !hasRolledOut(it, digest))
         .findFirst()
         .map(it ->
@@ -195,8 +193,25 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
                 "it depends on service %s, which %s that digest"
                     .formatted(
                         it.meta().name(),
-                        it.tagStatus().wasRolledBack(digest) ? "has rolled back" : "does not run"),
+                        hasRolledBack(it, digest) ? "has rolled back" : "does not run"),
                 null));
+  }
+
+  private Stream<Service> dependencies() {
+    return StackDependency.of(spec(services.getFirst()))
+        .flatMap(dependency -> state.servicesOf(dependency).stream())
+        .filter(it -> spec(it).followsTag() && spec(it).image().tagged().equals(tag));
+  }
+
+  /** Returns a member or a dependency that has rolled a digest back. */
+  public Optional<Service> findRollback(String digest) {
+    return Stream.concat(services.stream(), dependencies())
+        .filter(it -> hasRolledBack(it, digest))
+        .findFirst();
+  }
+
+  private static boolean hasRolledBack(Service service, String digest) {
+    return service.tagStatus().wasRolledBack(digest);
   }
 
   private boolean hasRolledOut(Service service, String digest) {

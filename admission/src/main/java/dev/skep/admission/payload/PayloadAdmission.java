@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -147,6 +148,10 @@ public final class PayloadAdmission {
           throw usage.isBeingReleased(payload)
               ? Rejection.temporary(use)
               : Rejection.failedPrecondition(use);
+        });
+    ClusterCredential.checkDeletion(ClusterCredential.users(state), payload)
+        .ifPresent(use -> {
+          throw Rejection.failedPrecondition(use);
         });
   }
 }

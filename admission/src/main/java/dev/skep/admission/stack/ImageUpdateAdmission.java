@@ -1,5 +1,6 @@
 package dev.skep.admission.stack;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
@@ -13,6 +14,7 @@ import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.admission.service.ServiceWriter;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision.Cause;
@@ -80,12 +82,16 @@ public final class ImageUpdateAdmission {
         tx.event(
             service,
             EventReason.IMAGE_UPDATE_AVAILABLE,
-            "%s has the new digest %s, which waits because %s; to take it now, run 'skep image update %s'"
+            "%s has the new digest %s, which waits because %s%s"
                 .formatted(
                     group.tag(),
                     ImageName.abbreviate(seen.digest()),
                     hold.orElseThrow().reason(),
-                    service.meta().name()));
+                    // A dependency may still roll the digest back.
+                    group.awaitDependencies(seen.digest()).isPresent()
+                        ? ""
+                        : "; to take it now, run 'skep image update %s'"
+                            .formatted(service.meta().name())));
       }
     }
   }
@@ -116,6 +122,13 @@ public final class ImageUpdateAdmission {
         group,
         it -> !seen.equivalents().contains(group.spec(it).image().digest()),
         seen.digest());
+    group
+        .findRollback(seen.digest())
+        .map(it ->
+            "service %s has rolled back digest %s before"
+                .formatted(it.meta().name(), ImageName.abbreviate(seen.digest())))
+        .ifPresent(
+            text -> tx.warn(new AdmissionWarning(ChangeRisk.IMAGE_UPDATE_FORCED, text, false)));
     return tx.build();
   }
 

@@ -95,6 +95,7 @@ public final class SessionAdmission {
             provider.id(),
             provider.spec().issuer(),
             claims.subject(),
+            userOf(confirmed, pipeline),
             match.rule().name(),
             match.claims(),
             confirmed.refreshToken(),
@@ -109,7 +110,8 @@ public final class SessionAdmission {
             desired.certificateHash(),
             request.requester(),
             confirmed.at().plus(pipeline ? Session.PIPELINE_LIFETIME : Session.VALIDITY),
-            session);
+            session,
+            session.identity());
     tx.create(token);
     String message = "signed in " + describe(match.rule());
     return tx.event(token, EventReason.SESSION_STARTED, message).build();
@@ -187,6 +189,7 @@ public final class SessionAdmission {
               .withExpiresAt(expiry)
               .withSession(
                   session
+                      .withUser(userOf(confirmed, false))
                       .withRule(match.rule().name())
                       .withClaims(match.claims())
                       .withRefreshToken(confirmed.refreshToken())

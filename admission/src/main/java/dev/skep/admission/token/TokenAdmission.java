@@ -44,8 +44,18 @@ public final class TokenAdmission {
   public record NewToken(
       Id id, String name, Access access, String hash, String certificateHash, Duration ttl) {}
 
-  /** Creates a token. It replaces an expired token with the same name. */
+  /** Creates a token for a requester who has not signed in with an identity provider. */
   public static AdmittedRequest create(ClusterState state, Request request, NewToken desired) {
+    return create(state, request, desired, "");
+  }
+
+  /**
+   * Creates a token. It replaces an expired token with the same name.
+   *
+   * @param owner see {@link Token}
+   */
+  public static AdmittedRequest create(
+      ClusterState state, Request request, NewToken desired, String owner) {
     Rejection.check(NameRules.validateFileName(desired.name()));
     Rejection.check(desired.access().findProblem());
     if (desired.ttl().isNegative() || desired.ttl().compareTo(MAX_TTL) > 0) {
@@ -74,7 +84,9 @@ public final class TokenAdmission {
             desired.hash(),
             desired.certificateHash(),
             request.requester(),
-            desired.ttl().isZero() ? null : request.receivedAt().plus(desired.ttl()));
+            desired.ttl().isZero() ? null : request.receivedAt().plus(desired.ttl()),
+            null,
+            owner);
     tx.create(token);
     String message = "created with the role " + desired.access().role().wireName();
     return tx.event(token, EventReason.TOKEN_CREATED, message).build();
@@ -120,10 +132,11 @@ public final class TokenAdmission {
     for (int i = 0; i < found.size(); i++) {
       Metadata creator = found.get(i).meta();
       String principal = Tokens.userOf(found.get(i));
+      String owner = found.get(i).session() == null ? "" : found.get(i).owner();
       // An older token was created by an earlier token with the same name.
       Predicate<Token> isChild =
           token ->
-              token.createdBy().equals(principal)
+              (owner.isEmpty() ? token.createdBy().equals(principal) : token.owner().equals(owner))
                   && !token.meta().createdAt().isBefore(creator.createdAt());
       others.stream().filter(isChild).forEach(found::add);
       others.removeIf(isChild);

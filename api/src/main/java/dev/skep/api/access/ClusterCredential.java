@@ -12,6 +12,9 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -22,6 +25,17 @@ import java.util.stream.Stream;
  * @param secret the name of the secret, which does not have to exist
  */
 public record ClusterCredential(String user, String secret) {
+  /** The kinds whose objects can refer to secrets by name. */
+  public static final List<Kind> USER_KINDS =
+      List.of(
+          Kind.CLUSTER,
+          Kind.INGRESS,
+          Kind.BACKUP,
+          Kind.GITSOURCE,
+          Kind.NOTIFICATION,
+          Kind.IDENTITYPROVIDER,
+          Kind.FLOATINGADDRESS);
+
   /** Returns the references of all objects. */
   public static Stream<ClusterCredential> all(ClusterState state) {
     return users(state).flatMap(ClusterCredential::of);
@@ -29,15 +43,7 @@ public record ClusterCredential(String user, String secret) {
 
   /** Returns the objects that can refer to secrets by name. */
   public static Stream<Resource> users(ClusterState state) {
-    return Stream.of(
-            Kind.CLUSTER,
-            Kind.INGRESS,
-            Kind.BACKUP,
-            Kind.GITSOURCE,
-            Kind.NOTIFICATION,
-            Kind.IDENTITYPROVIDER,
-            Kind.FLOATINGADDRESS)
-        .flatMap(state::resources);
+    return USER_KINDS.stream().flatMap(state::resources);
   }
 
   /** Returns the references of an object. Services have none, because they use secrets by ID. */
@@ -57,6 +63,17 @@ public record ClusterCredential(String user, String secret) {
 
   private static Stream<ClusterCredential> of(String user, Collection<String> secrets) {
     return secrets.stream().distinct().sorted().map(secret -> new ClusterCredential(user, secret));
+  }
+
+  /** Returns why an object cannot be deleted, or empty if it is no secret that a user needs. */
+  public static Optional<String> checkDeletion(Stream<Resource> users, Resource object) {
+    return users
+        .flatMap(ClusterCredential::of)
+        .filter(it -> object.kind() == Kind.SECRET && it.secret.equals(object.meta().name()))
+        .map(it ->
+            "secret '%s' is in use by %s; change or delete that first, or replace the value with 'skep secret update'"
+                .formatted(it.secret, it.user))
+        .min(Comparator.naturalOrder());
   }
 
   /** Returns the stack to which the secret belongs, or an empty string if there is none. */

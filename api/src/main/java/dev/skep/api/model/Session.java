@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param provider the provider's ID
  * @param issuer the {@code iss} claim, which identifies the user together with the subject
  * @param subject the {@code sub} claim
+ * @param user the user's name at the last confirmation, which can differ from that at the sign-in
  * @param rule the name of the rule that gave the token its rights
  * @param claims the value with which each condition of that rule was met
  * @param refreshToken the provider's credential for a renewal, or null if there is none
@@ -28,6 +29,7 @@ public record Session(
     Id provider,
     String issuer,
     String subject,
+    String user,
     String rule,
     Map<String, String> claims,
     @Nullable SealedValue refreshToken,
@@ -44,7 +46,13 @@ public record Session(
   public static final Duration PIPELINE_LIFETIME = Duration.ofHours(1);
 
   public Session {
+    user = Immutable.string(user);
     claims = Immutable.map(claims);
+  }
+
+  /** Returns a string that identifies the user, even after a change of the user's name. */
+  public String identity() {
+    return issuer + " " + subject;
   }
 
   /** Returns whether a pipeline has started the session. */

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param createdBy the name of the principal that created the token, which is a session's user
  * @param expiresAt the time from which the token is rejected, or null if it does not expire
  * @param session how the token was obtained, or null if an administrator has created it
+ * @param owner the {@linkplain Session#identity identity} of the user whose session this is or who
+ *     created the token in a session, or else empty
  */
 @Withers
 public record Token(
@@ -29,12 +31,14 @@ public record Token(
     String certificateHash,
     String createdBy,
     @Nullable Instant expiresAt,
-    @SinceLevel(2) @Nullable Session session)
+    @SinceLevel(2) @Nullable Session session,
+    @SinceLevel(2) String owner)
     implements Resource, TokenBuilder.With {
 
   public Token {
     hash = Immutable.string(hash);
     certificateHash = Immutable.string(certificateHash);
+    owner = Immutable.string(owner);
   }
 
   /** Creates a token that is not a session. */
@@ -45,7 +49,7 @@ public record Token(
       String certificateHash,
       String createdBy,
       @Nullable Instant expiresAt) {
-    this(meta, access, hash, certificateHash, createdBy, expiresAt, null);
+    this(meta, access, hash, certificateHash, createdBy, expiresAt, null, "");
   }
 
   /** Returns whether the token has expired at the given time. */

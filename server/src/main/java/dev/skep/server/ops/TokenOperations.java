@@ -68,16 +68,16 @@ public final class TokenOperations {
             Duration.ofSeconds(body.ttlSeconds()));
     return authorizer
         .change()
-        .submit((state, request) -> {
-          checkSession(state);
-          return TokenAdmission.create(state, request, desired);
-        })
+        .submit((state, request) -> TokenAdmission.create(state, request, desired, owner(state)))
         .whenComplete((_, _) -> noteRights(token.id(), access))
         .thenApply(result -> credentials.toView(managers(result.committed().state())));
   }
 
-  /** A session can end at any time, so every token could outlive it. */
-  private void checkSession(ClusterState state) {
+  /**
+   * Returns the {@linkplain Token#owner owner} of a new token. A session can end at any time, so
+   * every token could outlive it, and its rule must allow that.
+   */
+  private String owner(ClusterState state) {
     Optional<Id> session = authorizer.principal().session();
     if (session.isPresent()
         && session
@@ -88,6 +88,7 @@ public final class TokenOperations {
       throw Rejection.denied(
           "a token could outlive your session; set 'createTokens' in your rule of the identity provider, or connect over SSH");
     }
+    return session.flatMap(state::token).map(Token::owner).orElse("");
   }
 
   /** Ends the principal's own session. */
@@ -177,6 +178,7 @@ public final class TokenOperations {
         token.createdBy(),
         token.meta().createdAt(),
         token.expiresAt(),
-        SessionView.of(token));
+        SessionView.of(token),
+        token.owner());
   }
 }

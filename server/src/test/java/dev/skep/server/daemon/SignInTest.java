@@ -244,6 +244,28 @@ class SignInTest {
   }
 
   @Test
+  void revocationFindsWhatAUserObtainedUnderAnEarlierName() {
+    Map<String, ?> claims = with(ANN, "realm", Map.of("roles", List.of("root")));
+    claims = with(claims, "groups", List.of());
+    InProcessCli ann = remote(signIn(claims, Map.of()));
+    ann.run("token", "create", "early", "--role=viewer").orThrow();
+    provider.issue(provider.sign("skep", with(claims, "email", "married@example.com")));
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> local("token", "revoke", "--by=married@example.com").stdout().contains("early"));
+
+    assertThat(ann.run("whoami").stderr()).contains("run 'skep login'");
+  }
+
+  @Test
+  void clientSecretCannotBeRemoved() {
+    assertThat(local("secret", "rm", "client").stderr())
+        .contains("in use by identity provider company");
+  }
+
+  @Test
   void invalidSignInOfAPersonIsRejected() {
     Map<String, String> none = Map.of();
 

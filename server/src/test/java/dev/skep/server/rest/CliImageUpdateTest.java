@@ -162,11 +162,16 @@ class CliImageUpdateTest {
         .contains("it depends on service s_web, which has rolled back");
     cli.runOk("apply", "-f", "a.yml", "-s", "t", "--wait");
     assertThat(digests()).containsOnly(digest(1));
+    assertThat(cli.runOk("events")).doesNotContain("skep image update t_");
 
     push(3);
     check();
     check();
     assertThat(digests()).containsOnly(digest(3));
+
+    push(2);
+    assertThat(cli.skep("image", "update", "-d", "t_web").err())
+        .contains("service s_web has rolled back digest");
   }
 
   @Test

@@ -282,10 +282,10 @@ spec:
   scopes: [email, groups]
   renewInterval: 1m
   rules:
-    - {name: admins, claims: {groups: [ops, sre], email: "*@example.com"}, role: admin, createTokens: true}
+    - {name: admins, claims: {groups: [ops, sre], email: ["*@example.com"]}, role: admin, createTokens: true}
     - name: previews
       audience: https://skep.example.com
-      claims: {repository_id: 4711, ref_protected: true}
+      claims: {repository_id: ["4711"], ref_protected: ["true"]}
       role: deployer
       stacks: [pr-*]
       grants: [host-ports]

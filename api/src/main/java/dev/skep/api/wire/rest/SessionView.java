@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param token the name under which the session is listed and revoked
  * @param issuer the provider's URL, which identifies the user together with the subject
+ * @param user the user's name at the last renewal, which can differ from that at the sign-in
  * @param rule the name of the rule that has matched
  * @param claims the value with which each condition of the rule was met
  * @param renewable whether the managers renew the session through the provider
@@ -21,6 +22,7 @@ public record SessionView(
     String token,
     String issuer,
     String subject,
+    String user,
     String rule,
     Map<String, String> claims,
     boolean renewable,
@@ -38,6 +40,7 @@ public record SessionView(
             token.meta().name(),
             session.issuer(),
             session.subject(),
+            session.user(),
             session.rule(),
             session.claims(),
             session.refreshToken() != null,

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param createdAt the commit time of the token's creation
  * @param expiresAt the time from which the token is rejected, or null if it does not expire
  * @param session the origin of a session, or null if an administrator has created the token
+ * @param owner the issuer and subject of the user whose session this is or who created the token in
+ *     a session, or else empty
  */
 public record TokenView(
     String id,
@@ -33,9 +35,11 @@ public record TokenView(
     String createdBy,
     Instant createdAt,
     @Nullable Instant expiresAt,
-    @Nullable SessionView session) {
+    @Nullable SessionView session,
+    String owner) {
 
   public TokenView {
+    owner = Immutable.string(owner);
     stacks = Immutable.list(stacks);
     grants = Immutable.list(grants);
     domains = Immutable.list(domains);

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -84,25 +83,20 @@ public final class TokenCommands extends CommandGroup {
       return exitCode;
     }
 
-    /** Includes the sessions from before a change of the user's name. The caller's own is last. */
+    /** Includes what the user has obtained under another name. The caller's own is last. */
     private List<String> createdByUser() {
       List<TokenView> all = daemon().list(Listing.TOKENS.path() + "?fresh=true", TokenView.class);
-      Set<List<String>> subjects =
+      Set<String> owners =
           all.stream()
-              .filter(token ->
-                  Tokens.isUser(token.createdBy(), user)
-                      || (token.session() != null
-                          && user.equalsIgnoreCase(token.session().claims().get("email"))))
-              .flatMap(token -> subjectOf(token).stream())
+              .filter(token -> namesUser(token) && !token.owner().isEmpty())
+              .map(TokenView::owner)
               .collect(Collectors.toSet());
       IdentityView caller = daemon().get("/whoami", IdentityView.class);
       String own =
           caller.session() == null ? caller.name() : Tokens.TOKEN_PREFIX + caller.session().token();
       List<String> found =
           all.stream()
-              .filter(token ->
-                  Tokens.isUser(token.createdBy(), user)
-                      || subjectOf(token).filter(subjects::contains).isPresent())
+              .filter(token -> namesUser(token) || owners.contains(token.owner()))
               .map(TokenView::name)
               .sorted(Comparator.comparing(name -> own.equals(Tokens.TOKEN_PREFIX + name)))
               .toList();
@@ -113,8 +107,9 @@ public final class TokenCommands extends CommandGroup {
       return found;
     }
 
-    private static Optional<List<String>> subjectOf(TokenView token) {
-      return Optional.ofNullable(token.session()).map(it -> List.of(it.issuer(), it.subject()));
+    private boolean namesUser(TokenView token) {
+      return Tokens.isUser(token.createdBy(), user)
+          || (token.session() != null && Tokens.isUser(token.session().user(), user));
     }
 
     /** Finds a token by its ID, so that the secret is not part of a request. */
