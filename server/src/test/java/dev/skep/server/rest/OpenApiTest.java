@@ -2,33 +2,39 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.ArchConfiguration;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.skep.api.wire.rest.SignIn;
 import java.io.IOException;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.RecordComponent;
-import java.lang.reflect.Type;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.snakeyaml.engine.v2.api.Dump;
+import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.representer.StandardRepresenter;
 
-/** Checks that the OpenAPI document matches the daemon's routes and the API records exactly. */
+/**
+ * Checks that the OpenAPI document matches the daemon's routes and the API records. Run it with
+ * {@code -Dskep.docs.write=true} to regenerate the schemas.
+ */
 class OpenApiTest {
   private static final Path DOCUMENT = Path.of("../api/src/main/openapi/skep.yaml");
-  private static final String SCHEMAS = "#/components/schemas/";
+  private static final String GENERATED =
+      "  # OpenApiTest generates the rest of this file from the records in dev."
+          + "skep.api.wire.rest. Do not edit it.\n";
 
   private final Map<?, ?> document = read();
 
@@ -55,7 +61,7 @@ class OpenApiTest {
   }
 
   @Test
-  void documentedRoutesMatchImplementedRoutes() {
+  void documentedRoutesMatchImplementedRoutes() throws IllegalAccessException {
     Set<String> described = new TreeSet<>();
     map(at(document, "paths"))
         .forEach((path, methods) ->
@@ -65,6 +71,10 @@ class OpenApiTest {
                     described.add(method.toString().toUpperCase(Locale.ROOT) + " " + path)));
     Set<String> routes = new TreeSet<>();
     NativeApi.routes().forEach(route -> routes.add(route.method() + " " + route.path()));
+    for (Field path : SignIn.class.getFields()) {
+      assertThat(SignIn.isPath("/skep/v1" + path.get(null))).as("%s", path).isTrue();
+      routes.add("POST " + path.get(null));
+    }
     assertThat(described).isEqualTo(routes);
   }
 
@@ -95,9 +105,11 @@ class OpenApiTest {
   }
 
   private Map<?, ?> resolve(Map<?, ?> object) {
-    return object.get("$ref") instanceof String reference
-        ? map(at(document, reference.substring("#/".length()).split("/")))
-        : object;
+    return object.get("$ref") instanceof String reference ? resolve(document, reference) : object;
+  }
+
+  private static Map<?, ?> resolve(Map<?, ?> root, String reference) {
+    return map(at(root, reference.substring("#/".length()).split("/")));
   }
 
   private static List<String> parametersOf(String path) {
@@ -105,84 +117,56 @@ class OpenApiTest {
   }
 
   @Test
-  void schemasMatchRecordComponents() {
-    Map<String, Class<?>> records = new TreeMap<>();
-    JavaClasses types =
-        ArchConfiguration.withThreadLocalScope(configuration -> {
-          configuration.setResolveMissingDependenciesFromClassPath(false);
-          return new ClassFileImporter().importPackages("dev.skep.api.wire.rest");
-        });
-    for (JavaClass type : types) {
-      if (type.reflect().isRecord()) {
-        String name = type.getName().substring(type.getPackageName().length() + 1);
-        records.put(name.replace("$", ""), type.reflect());
-      }
+  void schemasAreUpToDateAndReferencesResolve() throws IOException, ReflectiveOperationException {
+    List<String> requestBodies =
+        map(at(document, "paths")).values().stream()
+            .flatMap(methods -> map(methods).values().stream())
+            .flatMap(operation -> references(map(operation).get("requestBody")))
+            .filter(reference -> reference.startsWith(SchemaGenerator.REFERENCE_PREFIX))
+            .map(reference -> reference.substring(SchemaGenerator.REFERENCE_PREFIX.length()))
+            .toList();
+    String actual = Files.readString(DOCUMENT);
+    assertThat(actual.indexOf(GENERATED)).as("the position of '%s'", GENERATED).isPositive();
+    String expected =
+        actual.substring(0, actual.indexOf(GENERATED) + GENERATED.length())
+            + toYaml(Map.of("schemas", SchemaGenerator.generate(requestBodies))).indent(2);
+    expected = expected.replaceAll("(?m)^ +$", "");
+    if (Boolean.getBoolean("skep.docs.write")) {
+      Files.writeString(DOCUMENT, expected);
+    } else if (!actual.equals(expected)) {
+      throw new AssertionError(
+          "the schemas in skep.yaml are out of date; run"
+              + " 'make test-one TEST=OpenApiTest TEST_FLAGS=-Dskep.docs.write=true'");
     }
-    Map<?, ?> schemas = map(at(document, "components", "schemas"));
-    assertThat(strings(List.copyOf(schemas.keySet()))).hasSameElementsAs(records.keySet());
-    records.forEach((name, type) -> compare(name, type, map(at(schemas, name))));
+    Map<?, ?> current = read();
+    references(current).forEach(reference -> resolve(current, reference));
   }
 
-  private static void compare(String name, Class<?> type, Map<?, ?> schema) {
-    Map<?, ?> properties = map(at(schema, "properties"));
-    List<String> components =
-        List.of(type.getRecordComponents()).stream().map(RecordComponent::getName).toList();
-    assertThat(List.copyOf(properties.keySet())).as(name).isEqualTo(components);
-    for (RecordComponent component : type.getRecordComponents()) {
-      assertThat(describe(map(at(properties, component.getName()))))
-          .as("%s.%s", name, component.getName())
-          .isEqualTo(describe(component.getGenericType()));
-    }
-    if (schema.containsKey("required")) {
-      assertThat(components).as(name).containsAll(strings(schema.get("required")));
-    }
+  private static Stream<String> references(@Nullable Object node) {
+    return switch (node) {
+      case Map<?, ?> map when map.get("$ref") instanceof String reference -> Stream.of(reference);
+      case Map<?, ?> map -> map.values().stream().flatMap(OpenApiTest::references);
+      case List<?> list -> list.stream().flatMap(OpenApiTest::references);
+      case null, default -> Stream.empty();
+    };
   }
 
-  private static List<String> strings(Object list) {
-    return ((List<?>) list).stream().map(Object::toString).toList();
-  }
-
-  private static String describe(Map<?, ?> schema) {
-    if (schema.containsKey("$ref")) {
-      return schema.get("$ref").toString().substring(SCHEMAS.length());
-    }
-    if (schema.get("oneOf") instanceof List<?> choices) {
-      return describe(map(choices.getFirst()));
-    }
-    Object type =
-        schema.get("type") instanceof List<?> types ? types.getFirst() : schema.get("type");
-    if ("array".equals(type)) {
-      return "list of " + describe(map(at(schema, "items")));
-    }
-    if (schema.containsKey("additionalProperties")) {
-      return "map of " + describe(map(at(schema, "additionalProperties")));
-    }
-    return type + (schema.containsKey("format") ? " " + schema.get("format") : "");
-  }
-
-  private static String describe(Type type) {
-    if (type instanceof ParameterizedType generic) {
-      Type[] parameters = generic.getActualTypeArguments();
-      return generic.getRawType() == List.class
-          ? "list of " + describe(parameters[0])
-          : "map of " + describe(parameters[1]);
-    }
-    if (type == String.class) {
-      return "string";
-    } else if (type == long.class || type == Long.class) {
-      return "integer int64";
-    } else if (type == int.class || type == Integer.class) {
-      return "integer int32";
-    } else if (type == double.class || type == Double.class) {
-      return "number double";
-    } else if (type == boolean.class || type == Boolean.class) {
-      return "boolean";
-    } else if (type == Instant.class) {
-      return "string date-time";
-    }
-    Class<?> nested = (Class<?>) type;
-    return nested.getPackageName().equals("dev.skep.api.wire.rest")
-        ? nested.getName().substring(nested.getPackageName().length() + 1).replace("$", "")
-        : "object";
+  private static String toYaml(Object value) {
+    DumpSettings settings =
+        DumpSettings.builder()
+            .setDefaultFlowStyle(FlowStyle.BLOCK)
+            .setIndicatorIndent(2)
+            .setIndentWithIndicator(true)
+            .setWidth(100)
+            .build();
+    StandardRepresenter inlineLists =
+        new StandardRepresenter(settings) {
+          @Override
+          protected Node representSequence(Tag tag, Iterable<?> items, FlowStyle style) {
+            boolean scalars = items.iterator().next() instanceof String;
+            return super.representSequence(tag, items, scalars ? FlowStyle.FLOW : style);
+          }
+        };
+    return new Dump(settings, inlineLists).dumpToString(value);
   }
 }

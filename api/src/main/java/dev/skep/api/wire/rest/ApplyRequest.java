@@ -7,8 +7,8 @@ import java.util.Map;
 /**
  * A request to apply a stack's Compose files, or an apply set's manifests, in one transaction.
  *
- * @param files the manifests, at least one; among the Compose files of one stack, later files
- *     override earlier ones
+ * @param files (required) the manifests, at least one; among the Compose files of one stack, later
+ *     files override earlier ones
  * @param directory the absolute client directory against which relative paths in a stack's files
  *     are resolved
  * @param stack for an apply set, the name of the stack formed by the explicitly named Compose
@@ -30,14 +30,16 @@ import java.util.Map;
  * @param envFiles the names of the files that provided variables, for the stack history
  * @param profiles the profiles to enable in addition to services without a profile; {@code *}
  *     enables all profiles
- * @param relativeMounts the value of {@code x-skep.relative_mounts} for all stacks, or empty
+ * @param relativeMounts the value of {@code x-skep.relative_mounts} for all stacks, or empty. With
+ *     {@code volume}, each writable relative bind mount becomes a volume that is filled once.
  * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
  *     {@code changed} (only for new services and changed tags), or {@code never}
  * @param logins registry credentials; each service stores the credentials for its image's registry
  * @param builtImages the references of the images that the client built and pushed, by the
  *     service's name in the cluster
  * @param ttlSeconds for a stack, the time after which it is removed together with the volumes that
- *     it created; 0 to keep the stack's lifetime, which is unlimited for a new stack
+ *     it created, at most 365 days. If it is 0, an expiring stack is renewed for its previous time,
+ *     and any other stack is permanent.
  */
 public record ApplyRequest(
     List<File> files,
@@ -74,9 +76,10 @@ public record ApplyRequest(
   /**
    * A manifest file.
    *
-   * @param name the file name used in error messages, based on the file or directory that the user
-   *     specified; {@code -} for standard input, or empty for text that is not from a file
-   * @param text the file content
+   * @param name (required) the file name used in error messages, based on the file or directory
+   *     that the user specified; {@code -} for standard input, or empty for text that is not from a
+   *     file
+   * @param text (required) the file content
    * @param path for an apply set, the absolute path on the client; relative paths in the manifest
    *     are resolved against its directory
    * @param named for an apply set, whether the user specified this file explicitly. Explicitly
@@ -94,9 +97,13 @@ public record ApplyRequest(
   /**
    * A file that a manifest refers to, such as the content of a secret.
    *
-   * @param path the absolute path on the client. For the source of a relative bind mount, it has
-   *     the prefix {@code archive:}, and the content is a {@link dev.skep.api.value.FileArchive}.
-   * @param content the file content, encoded in base64 (RFC 4648)
+   * @param path (required) the absolute path on the client. For the source of a relative bind
+   *     mount, the path has the prefix {@code archive:}, and the content is an archive. The archive
+   *     is a zlib stream of big-endian 32-bit integers and strings. It has the number of entries,
+   *     followed by each entry's path, mode, owner, group, length, and content. A path is a 16-bit
+   *     length followed by modified UTF-8, and is empty for the first entry, the root. A directory
+   *     has the length -1 and precedes its children.
+   * @param content (required) the file content, encoded in base64 (RFC 4648)
    */
   public record ReferencedFile(String path, String content) {
     /** Returns a string representation that omits the file content, which may be secret. */

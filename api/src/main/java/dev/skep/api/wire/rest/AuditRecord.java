@@ -13,12 +13,13 @@ import java.util.regex.Pattern;
  * is truncated and free of control characters and of skep's own credentials.
  *
  * @param at when the request was recorded, according to the node's clock
- * @param node the name of the node that handled the request; empty in that node's own log
+ * @param node the name of the node that handled the request; empty in that node's own log, which
+ *     {@code /node/audit} returns
  * @param user the client's name, or {@link #ANONYMOUS} if it was not authenticated
  * @param address the client's IP address, {@code local} for the local socket, or {@code ssh:} and
  *     the address that an SSH client reported
  * @param request the HTTP method and path
- * @param outcome one of {@link #OUTCOMES}
+ * @param outcome the result of the request. Allowed values: {@link #OUTCOMES}.
  * @param status the HTTP status code of a rejected request, otherwise 0
  * @param details the changed objects, the action in a container, or why access was denied
  * @param count the number of requests that this record represents; it describes the latest one
@@ -111,7 +112,7 @@ public record AuditRecord(
   }
 
   /**
-   * The response to a query.
+   * The result of an audit log query.
    *
    * @param records the latest records that match, oldest first
    * @param warnings a message for each node whose records are missing

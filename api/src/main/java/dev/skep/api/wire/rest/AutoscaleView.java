@@ -23,6 +23,7 @@ public record AutoscaleView(int min, int max, String load, String message, List<
   /**
    * One autoscaling round.
    *
+   * @param at the time of the round
    * @param replicas the number of replicas at the start of the round
    * @param loadPercent the highest measured load as a percentage of the target of all replicas, or
    *     null if it is unknown

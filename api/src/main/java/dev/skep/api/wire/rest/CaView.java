@@ -31,6 +31,8 @@ public record CaView(
   /**
    * A node that has not completed a rotation.
    *
+   * @param id the node ID
+   * @param hostname the node's hostname
    * @param down whether the node is down, so that it makes no progress
    */
   public record Member(String id, String hostname, boolean down) {}

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings warnings about the manifests and about the consequences of the changes
  * @param tasks the predicted effect on tasks, or null if this was not a dry run
  * @param requiresForce whether the changes have a harmful consequence that a request must confirm
+ *     with {@code force}
  */
 public record ChangeReport(
     String stack,
@@ -38,7 +39,8 @@ public record ChangeReport(
    *
    * @param action {@code created}, {@code updated}, {@code unchanged}, {@code removed}, or {@code
    *     kept} for an object that is no longer in the files but was not deleted
-   * @param kind {@code service}, or a manifest kind other than {@code stack}, in lowercase
+   * @param kind the object's kind, which is {@code service}, {@code volume}, or a manifest kind
+   *     other than {@code stack}, in lowercase
    * @param name the object's name
    * @param id the object's ID, or empty if it does not exist yet
    * @param stack the stack that the object belongs to, or empty if it has none or does not exist
@@ -92,8 +94,8 @@ public record ChangeReport(
   /**
    * The predicted change to one slot of a service.
    *
-   * @param action {@code stop}, {@code pending}, {@code move}, {@code replace}, {@code start}, or
-   *     {@code canary}
+   * @param action the effect on the slot. Allowed values: {@code stop}, {@code pending}, {@code
+   *     move}, {@code replace}, {@code start}, or {@code canary}.
    * @param service the service name
    * @param slot the slot number, or the hostname for a global service
    * @param from the hostname of the node on which a task stops, or empty if none stops

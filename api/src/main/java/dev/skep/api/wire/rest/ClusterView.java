@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param autolock whether a manager needs the unlock key after a restart
  * @param certificateExpiry the validity period of node certificates, for example {@code 2160h}
  * @param rootRotationInProgress whether the root CA is being rotated
- * @param usage the cluster's limits and their use, or null in a response about something else
+ * @param usage the cluster's limits and their use, or null except in the response of {@code GET
+ *     /cluster}
  * @param version the revision at which the settings were last written
  * @param createdAt the time at which the cluster was created
  * @param updatedAt the commit time of the last update

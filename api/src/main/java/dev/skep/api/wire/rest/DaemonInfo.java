@@ -8,12 +8,13 @@ import org.jspecify.annotations.Nullable;
  * The status of a daemon. Every node serves this information.
  *
  * @param version the daemon version
- * @param state the node's membership state: {@code inactive}, {@code pending}, {@code loading},
- *     {@code active}, or {@code error}; a manager is {@code loading} until it has loaded the
- *     cluster state
+ * @param state the node's membership state: {@code inactive}, {@code pending}, {@code locked},
+ *     {@code loading}, {@code active}, or {@code error}; a manager is {@code loading} until it has
+ *     loaded the cluster state
  * @param nodeId this node's ID, or empty if it is not in a cluster
  * @param clusterId the cluster ID, or empty if this node is not in a cluster
- * @param role {@code "worker"} or {@code "manager"}, or empty if this node is not in a cluster
+ * @param role the node's role, {@code worker} or {@code manager}, or empty if this node is not in a
+ *     cluster
  * @param address this node's advertised address, or empty if it is not in a cluster
  * @param controlAvailable whether this node is a running manager that serves the cluster state
  * @param leader whether this node is the leader

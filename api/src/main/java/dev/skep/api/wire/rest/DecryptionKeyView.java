@@ -22,8 +22,9 @@ public record DecryptionKeyView(
   /**
    * A request to create a key.
    *
-   * @param name the key's name
-   * @param stacks the patterns of the stacks that may use the key
+   * @param name (required) the key's name
+   * @param stacks (required) the patterns of the stacks that may use the key, in which {@code *}
+   *     matches any characters
    * @param identity the text of an age identity file to import, or empty to generate a key
    */
   public record CreateRequest(String name, List<String> stacks, String identity) {

@@ -50,7 +50,7 @@ public record DiskUsageView(List<Disk> disks, List<Item> totals, List<Item> larg
   }
 
   /**
-   * A file system.
+   * A filesystem of a node.
    *
    * @param holds what the node stores on it, such as {@code images, volumes}
    * @param usedBytes the used space

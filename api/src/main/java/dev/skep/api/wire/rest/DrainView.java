@@ -59,9 +59,11 @@ public record DrainView(
    *
    * @param replace whether a move may delete a previous copy of the volume on its target. A forced
    *     request may also delete another volume with that name.
-   * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
-   * @param replaces the copies that the user has agreed to delete, as the ID of the node by the
-   *     volume's name. A step deletes no other copy. A dry run ignores this, and proposes them.
+   * @param bytesPerSecond the bandwidth limit while the tasks run, at least 1024, or 0 (the
+   *     default) for none
+   * @param replaces the copies that {@code replace} may delete, as the ID of the node by the
+   *     volume's name. A step deletes no other copy. A dry run ignores this, and proposes them in
+   *     the {@code replaces} of its moves.
    */
   public record Request(boolean replace, long bytesPerSecond, Map<String, String> replaces) {
     public Request {

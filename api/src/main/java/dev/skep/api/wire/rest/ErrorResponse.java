@@ -6,9 +6,10 @@ import java.util.List;
 /**
  * The body of an error response.
  *
- * @param code a machine-readable error code, which is one of the constants in this class
+ * @param code a machine-readable error code. Allowed values: the constants of this record.
  * @param message a human-readable description of the error and how to fix it
- * @param problems the individual errors and their locations, for {@link #INVALID_MANIFEST}
+ * @param problems the individual errors and their locations, if the code is {@link
+ *     #INVALID_MANIFEST}
  */
 public record ErrorResponse(String code, String message, List<ManifestProblem> problems) {
   /** Error code for an invalid request. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the source ID
  * @param name the source name
  * @param labels the source's labels
- * @param spec the {@code spec} of the source's manifest
+ * @param spec the {@code spec} of the source's manifest, without the fields that are empty or false
  * @param health the condition
  * @param generation increases whenever the current commit must be applied again
  * @param observedGeneration the generation of the latest sync or failed poll, or 0 if there is none
@@ -47,9 +47,9 @@ public record GitSourceView(
    *
    * @param number the position in the source's history, starting at 1
    * @param commit the full commit ID
-   * @param author the commit's author
+   * @param author the commit's author, as the commit states it. It is not verified.
    * @param subject the first line of the commit message
-   * @param generation the source's generation at the time
+   * @param generation the source's generation at the time of the attempt
    * @param selfHeal whether the commit was applied again to revert manual changes
    * @param at the time of the attempt
    * @param outcome {@code Progressing}, {@code Converged}, {@code RolledBack}, {@code Failed},
@@ -77,7 +77,7 @@ public record GitSourceView(
   }
 
   /**
-   * A manual change to a managed object.
+   * A manual change to an object that a Git source manages.
    *
    * @param kind the object's kind
    * @param name the object's name
@@ -90,7 +90,7 @@ public record GitSourceView(
   /**
    * A request to create a source together with its secrets.
    *
-   * @param manifest a {@code GitSource} manifest in YAML or JSON
+   * @param manifest (required) a {@code GitSource} manifest in YAML or JSON
    * @param token the HTTP password or access token to store, or empty. An SSH source can use one
    *     only to report statuses.
    * @param sshKey the SSH private key to store; if it is empty and an SSH source names no key, a

@@ -13,10 +13,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The health condition of a stack, service, node or cluster.
+ * The health condition of a stack, service, node, Git source or cluster.
  *
  * @param state {@code Healthy}, {@code Progressing}, or {@code Degraded}
- * @param reason the name of a {@link HealthReason}, which this release may not know
+ * @param reason the cause of the state as a CamelCase word, for example {@code CrashLoop}. A later
+ *     release can add reasons.
  * @param message a human-readable explanation
  * @param since the time at which the condition began, as far as the cluster has a record of it
  * @param remedies the commands that resolve or diagnose a degraded condition. The first one never

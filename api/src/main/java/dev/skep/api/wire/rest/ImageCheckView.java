@@ -4,7 +4,7 @@ import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
- * The response to an {@link ImageCheckRequest}.
+ * The layers that the cluster does not have.
  *
  * @param missing the distinct diff IDs of the layers to upload, in the order of the request
  */

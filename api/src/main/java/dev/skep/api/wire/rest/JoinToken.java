@@ -16,7 +16,11 @@ public record JoinToken(String role, String token, String address) {
     return "JoinToken[" + role + " at " + address + "]";
   }
 
-  /** A request to rotate a join token. The old token becomes invalid. */
+  /**
+   * A request to rotate a join token. The old token becomes invalid.
+   *
+   * @param role (required) the token's role, {@code worker} or {@code manager}
+   */
   public record RotateRequest(String role) {
     public RotateRequest {
       role = Immutable.string(role);

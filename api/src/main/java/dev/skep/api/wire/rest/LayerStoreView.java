@@ -9,11 +9,12 @@ import java.util.stream.Stream;
 
 /**
  * The part of a node's layer store that a {@link LayerQuery} selects. It can come from a
- * compromised worker, so the constructors throw {@link IllegalArgumentException} for invalid
- * values.
+ * compromised worker, so invalid values are rejected.
  *
  * @param roomBytes how many more bytes the query's client may store
  * @param spareBytes how many more bytes fit without approaching disk pressure
+ * @param blobs the selected blobs, and those of the selected images
+ * @param images the selected images
  * @param leaving whether the node is about to leave the cluster, so that its copies do not count
  */
 public record LayerStoreView(
@@ -63,10 +64,11 @@ public record LayerStoreView(
   /**
    * The record of an image, which keeps its configuration and layers from being collected.
    *
-   * @param name the reference of a {@link PushedImage}
-   * @param layers the diff IDs, from the base to the top
-   * @param pushedAt the time of the latest push, which also serves as the record's version
-   * @param pushedBy the first clients that pushed the image
+   * @param name (required) the reference of the image
+   * @param layers (required) the diff IDs, from the base to the top
+   * @param pushedAt (required) the time of the latest push, which also serves as the record's
+   *     version
+   * @param pushedBy (required) the first clients that pushed the image
    */
   public record Image(String name, List<String> layers, Instant pushedAt, List<String> pushedBy) {
     public Image {

@@ -13,8 +13,8 @@ import java.util.Locale;
  * @param line the 1-based line number, or 0 if the location is unknown
  * @param column the 1-based column number, or 0 if the location is unknown
  * @param message a description of the problem and how to fix it
- * @param reason the name of a {@link dev.skep.api.model.ChangeRisk} for a warning about the effect
- *     of a change, and otherwise empty
+ * @param reason the code of a warning about the effect of a change (see docs/reference/reasons.md),
+ *     or empty
  */
 public record ManifestProblem(
     String severity, String file, int line, int column, String message, String reason) {

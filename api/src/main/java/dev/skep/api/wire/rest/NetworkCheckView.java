@@ -21,8 +21,8 @@ public record NetworkCheckView(
   /**
    * A finding about one or more nodes.
    *
-   * @param type the type of a {@link NodeView.Condition}, {@code clock-skew}, {@code no-response},
-   *     or {@code not-tested}
+   * @param type the {@code type} of a {@link NodeView.Condition}, {@code clock-skew}, {@code
+   *     no-response}, or {@code not-tested}
    * @param nodes the hostnames of the affected nodes, starting with the most likely cause
    * @param message what is wrong and how to fix it
    */

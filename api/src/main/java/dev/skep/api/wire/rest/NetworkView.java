@@ -82,7 +82,7 @@ public record NetworkView(
   /**
    * A request to create a network.
    *
-   * @param name the network name
+   * @param name (required) the network name
    * @param driver the network driver; empty means {@code overlay}
    * @param attachable whether standalone containers can attach to the network
    * @param internal whether external access is disabled

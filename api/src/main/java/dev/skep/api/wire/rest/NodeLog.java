@@ -33,7 +33,11 @@ public record NodeLog(
     boolean truncated,
     String error,
     String healthOutput) {
-  /** The logs of one node. */
+  /**
+   * The logs of one node.
+   *
+   * @param logs the logs, in no particular order
+   */
   public record Page(List<NodeLog> logs) {
     public Page {
       logs = Immutable.list(logs);

@@ -8,7 +8,8 @@ import java.util.Optional;
  * The suspensions that a node's proxy enforces.
  *
  * @param known false if the node cannot verify the configuration of all proxy processes
- * @param versions the version of each host's suspension, or {@link #DRAINING}
+ * @param versions the version of each host's suspension, or {@link #DRAINING} while earlier
+ *     requests are in progress
  */
 public record NodeSuspensionsView(boolean known, Map<String, Long> versions) {
   /** The version of a host that still has requests from before its suspension. */

@@ -71,7 +71,8 @@ public record NodeView(
    * A network problem that requires operator action. It does not affect the node's state.
    *
    * @param type {@code peer-unreachable}, {@code mtu-too-large}, {@code firewall-broken}, {@code
-   *     subnet-conflict}, {@code address-conflict}, or {@code network-failed}
+   *     subnet-conflict}, {@code address-conflict}, {@code network-failed}, {@code proxy-failed},
+   *     {@code engine-setting}, or {@code open-file-limit}
    * @param message what is wrong and how to fix it
    */
   public record Condition(String type, String message) {}
@@ -83,7 +84,8 @@ public record NodeView(
    * @param reachability whether the leader can replicate its Raft log to the manager: {@code
    *     reachable}, {@code unreachable}, or {@code unknown}
    * @param address the {@code host:port} address of the manager's API
-   * @param raftAddress the {@code host:port} address for Raft replication
+   * @param raftAddress the {@code host:port} address at which the other managers reach the manager
+   *     for Raft replication
    * @param alarm a condition that prevents the manager from working and requires operator action,
    *     or empty if none is known
    */
@@ -123,7 +125,7 @@ public record NodeView(
    * A node's part in a floating address, for which drains and maintenance wait.
    *
    * @param name the name of the floating address
-   * @param state one of the constants of this record
+   * @param state the node's state for the address. Allowed values: the constants of this record.
    * @param message a description of the state
    */
   public record Address(String name, String state, String message) {
@@ -163,8 +165,8 @@ public record NodeView(
    *     availability unchanged
    * @param labelsAdd the labels to add or update
    * @param labelsRemove the label keys to remove; the request is rejected if a key does not exist
-   * @param dedicated the new dedication, an empty string to remove it, or null to leave it
-   *     unchanged
+   * @param dedicated the name that a service must request to run on the node, an empty string to
+   *     remove it, or null to leave it unchanged
    */
   public record Patch(
       @Nullable String role,
@@ -187,7 +189,11 @@ public record NodeView(
     }
   }
 
-  /** A request to give a node another name. */
+  /**
+   * A request to give a node another name.
+   *
+   * @param name (required) the new name, which no other node may have
+   */
   public record RenameRequest(String name) {
     public RenameRequest {
       name = Immutable.string(name);

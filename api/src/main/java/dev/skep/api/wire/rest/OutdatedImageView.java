@@ -3,6 +3,7 @@ package dev.skep.api.wire.rest;
 /**
  * A service whose image tag has moved, or could not be checked.
  *
+ * @param service the service's name
  * @param stack the service's stack, or empty
  * @param tag the image reference without a digest
  * @param current the digest that the service has, or empty if it has none

@@ -53,7 +53,7 @@ public record PayloadView(
   /**
    * A request to replace the content of a secret or config.
    *
-   * @param content the content, encoded in base64 (RFC 4648)
+   * @param content (required) the content, encoded in base64 (RFC 4648)
    * @param dryRun whether to report the changes without applying them
    */
   public record UpdateRequest(String content, boolean dryRun) {
@@ -71,10 +71,10 @@ public record PayloadView(
   /**
    * A request to create a secret or config.
    *
-   * @param name the object's name
+   * @param name (required) the object's name
    * @param labels the object's labels
    * @param templateDriver {@code golang} if the content is a template, otherwise empty
-   * @param content the content, encoded in base64 (RFC 4648)
+   * @param content (required) the content, encoded in base64 (RFC 4648)
    */
   public record CreateRequest(
       String name, Map<String, String> labels, String templateDriver, String content) {

@@ -31,7 +31,8 @@ public record PlacementView(String task, String volume, List<Candidate> nodes, i
    *     suitable nodes of a global service have rank 1.
    * @param score the sum of the weights of the service's preferences
    * @param tasks the number of the service's other tasks on the node
-   * @param notes the other facts that affect the rank, as human-readable phrases
+   * @param notes the other facts that affect the rank, as human-readable phrases whose wording can
+   *     change
    * @param rejection why the node cannot run the task, or null if it can
    */
   public record Candidate(

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param id the service ID
  * @param service the service name
  * @param job whether the service runs to completion as part of a deployment
- * @param state one of the constants of this class
+ * @param state the state of the service, or of the change that the {@code change} query parameter
+ *     identifies. Allowed values: the constants of this record.
  * @param message the reason why the state is not {@link #DONE}; otherwise empty
  * @param reason the failure of the change or the wait reason of the service, or null if there is
  *     neither or the state is {@link #DONE}

@@ -8,12 +8,14 @@ import java.util.List;
  *
  * @param id the service ID
  * @param service the service name
- * @param state {@code in_progress}, {@code completed}, {@code failed}, or {@code none} if the
- *     service has never been rebalanced
+ * @param state the state of the latest rebalance. Allowed values: {@code in_progress}, {@code
+ *     completed}, {@code failed}, or {@code none} if the service has never been rebalanced.
  * @param moved the number of tasks that the latest rebalance has moved
  * @param message the outcome of the latest rebalance; empty until it has ended
- * @param moves the moves that would spread the tasks more evenly, in order
- * @param skipped the reasons why the service, or some of its tasks or nodes, are left out
+ * @param moves the moves that would spread the tasks more evenly, in order. At most 1,000 are
+ *     listed.
+ * @param skipped the reasons why the service, or some of its tasks or nodes, are left out. At most
+ *     20 are listed.
  */
 public record RebalanceView(
     String id,

@@ -37,9 +37,9 @@ public record RecentRequestsView(
   /**
    * The requests for one route.
    *
-   * @param requests the number of responses in each of the {@link #WINDOWS}
+   * @param requests the number of responses in the last {@link #WINDOWS} seconds
    * @param errors the number of those with status 5xx, from a task or from the proxy
-   * @param latencyMillis the average response time in the longest window
+   * @param latencyMillis the average response time in the last five minutes
    * @param isolatedErrors the errors in the longest window that a single client got while others
    *     succeeded. The lists omit them.
    */

@@ -16,10 +16,10 @@ public record RegistryView(String registry, String service, String repository, I
   /**
    * Registry credentials that a client submits to the cluster.
    *
-   * @param registry the registry in the format that Docker clients use: a host with its port, or a
-   *     URL
-   * @param credentials the credentials in the format of the {@code X-Registry-Auth} header:
-   *     base64url-encoded JSON with either {@code username} and {@code password}, or {@code
+   * @param registry (required) the registry in the format that Docker clients use: a host with its
+   *     port, or a URL
+   * @param credentials (required) the credentials in the format of the {@code X-Registry-Auth}
+   *     header: base64url-encoded JSON with either {@code username} and {@code password}, or {@code
    *     identitytoken}
    */
   public record Login(String registry, String credentials) {

@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
  * @param stack the name of the service's stack, or empty
  * @param port the port of the service's tasks, or 0 for a redirect
  * @param redirect the target of a redirect, or empty
- * @param tls the origin of the certificate: {@code acme}, {@code internal}, {@code custom} or
- *     {@code none}
+ * @param tls the origin of the certificate. Allowed values: {@code acme}, {@code internal}, {@code
+ *     custom} or {@code none}.
  * @param issuer the name of the certificate's issuer, or empty if there is no certificate
  * @param expiresAt the time at which the certificate expires, or null if there is none
- * @param state {@code ready}, {@code pending} while the route is being set up, {@code degraded} if
- *     it serves requests but needs attention, {@code suspended}, or {@code failed}
+ * @param state the route's state. Allowed values: {@code ready}, {@code pending} while the route is
+ *     being set up, {@code degraded} if it serves requests but needs attention, {@code suspended},
+ *     or {@code failed}.
  * @param reason the cause of a state other than {@code ready} in CamelCase, or empty
  * @param message what is wrong and how to fix it, or empty
  * @param traffic the recent requests, or null if they are unknown
@@ -67,8 +68,9 @@ public record RouteView(
   /**
    * The requests of the last five minutes, summed over the proxies that have reported.
    *
+   * @param requests the number of responses
    * @param errors the requests that got status 5xx
-   * @param latencyMillis the average response time of these requests
+   * @param latencyMillis the average response time in the last five minutes
    */
   public record Traffic(long requests, long errors, long latencyMillis) {}
 }

@@ -89,9 +89,11 @@ public record ServiceView(
    * A service together with its spec.
    *
    * @param service the service summary
-   * @param swarm the full service in Docker Swarm's JSON format (see {@link
-   *     dev.skep.api.wire.docker}), where {@code Spec} is the desired spec and {@code PreviousSpec}
-   *     is the rollback target
+   * @param swarm the full service in Docker Swarm's JSON format, as printed by {@code docker
+   *     service inspect}. {@code Spec} is the desired spec and {@code PreviousSpec} is the rollback
+   *     target. Settings that Swarm does not have are in {@code DependsOn}, {@code
+   *     TaskTemplate.Isolation}, and {@code TaskTemplate.ContainerSpec.Engine}. {@code WaitingOn}
+   *     contains the reason why the service is not progressing.
    * @param addresses the service's virtual IP addresses, one per network; empty until they are
    *     allocated
    * @param routes the service's HTTP routes and their status
@@ -118,11 +120,13 @@ public record ServiceView(
    * The state of a disruption budget.
    *
    * @param group the name of the group; empty if the budget covers only this service
-   * @param explicit false if it is the default for replicas with their own volumes
+   * @param explicit whether the file sets the budget. Otherwise, it is the default for replicas
+   *     with their own volumes.
    * @param maxUnavailable how many members may be unavailable after a voluntary stop
    * @param members the number of members
    * @param available the number of members that are known to be available
-   * @param unavailable at most {@link ProgressView#MAX_SLOTS} of the others, each with its cause
+   * @param unavailable at most {@link ProgressView#MAX_SLOTS} of the other members, each with its
+   *     cause
    * @param ignored whether the service's current update ignores the budget
    */
   public record Budget(
@@ -167,11 +171,11 @@ public record ServiceView(
   /**
    * The outcome of a change to a service's spec. It remains available after later changes.
    *
-   * @param state {@code current} if the change is still in effect, in which case the service's
-   *     tasks show its progress; {@code completed} if it finished before a later change; {@code
-   *     paused} if its tasks failed and the update is paused; {@code failed} if its tasks failed
-   *     and the update was rolled back or abandoned; {@code superseded} if a later change replaced
-   *     it before it finished
+   * @param state the state of the change. Allowed values: {@code current} if the change is still in
+   *     effect, in which case the service's tasks show its progress; {@code completed} if it
+   *     finished before a later change; {@code paused} if its tasks failed and the update is
+   *     paused; {@code failed} if its tasks failed and the update was rolled back or abandoned;
+   *     {@code superseded} if a later change replaced it before it finished.
    * @param message the reason for the failure or a description of the superseding change; otherwise
    *     empty
    * @param replacesTasks whether the change requires replacing tasks; if false, existing tasks
@@ -184,7 +188,7 @@ public record ServiceView(
   /**
    * A request to create a service, equivalent to {@code service create}.
    *
-   * @param image the container image
+   * @param image (required) the container image
    * @param args the arguments that override the image's command, or empty to keep it
    * @param flags the docker CLI's {@code service create} flags, keyed by name without leading
    *     dashes, each with its values in order; a boolean flag has the value {@code true}
@@ -219,7 +223,11 @@ public record ServiceView(
     }
   }
 
-  /** A request to change the number of replicas. */
+  /**
+   * A request to change the number of replicas.
+   *
+   * @param replicas (required) the new number of replicas
+   */
   public record ScaleRequest(long replicas) {}
 
   /**

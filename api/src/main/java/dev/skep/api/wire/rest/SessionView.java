@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param token the name under which the session is listed and revoked
  * @param issuer the provider's URL, which identifies the user together with the subject
+ * @param subject the {@code sub} claim
  * @param user the user's name at the last renewal, which can differ from that at the sign-in
  * @param rule the name of the rule that has matched
  * @param claims the value with which each condition of the rule was met

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The API representation of a stack.
+ * A stack, which is a group of services and their resources that are deployed together.
  *
  * @param id the stack ID
  * @param name the stack name
@@ -70,8 +70,9 @@ public record StackView(
    * @param running whether all services of the stack run this revision. After an automatic
    *     rollback, or while an update is paused, this can be an earlier revision, or none.
    * @param runningServices the number of services that run this revision
-   * @param outcome {@code Progressing}, {@code Converged}, {@code Failed}, {@code RolledBack} or
-   *     {@code Superseded}
+   * @param outcome the outcome, which no longer changes once the stack has a later revision.
+   *     Allowed values: {@code Progressing}, {@code Converged}, {@code Failed}, {@code RolledBack}
+   *     or {@code Superseded}.
    * @param message the reason why the revision failed or was superseded, or the services that were
    *     already degraded if it converged
    * @param appliedAt the time at which the revision was applied

@@ -58,14 +58,21 @@ public record StatusView(
    */
   public record Quorum(boolean available, int managers, int reachable, int margin, String leader) {}
 
-  /** The number of objects in each health state. */
+  /**
+   * The number of objects in each health state.
+   *
+   * @param healthy the number of healthy objects
+   * @param progressing the number of progressing objects
+   * @param degraded the number of degraded objects
+   */
   public record Counts(int healthy, int progressing, int degraded) {}
 
   /**
    * Something that is not healthy.
    *
-   * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code service}, {@code
-   *     volume}, {@code route}, or another manifest kind that has a health condition
+   * @param kind one of {@code cluster}, {@code node}, {@code certificate}, {@code service}, {@code
+   *     volume}, or {@code route}, or another manifest kind that has a health condition, such as
+   *     {@code backup}
    * @param id the object's ID; for a certificate, the ID of its node; for a route, its name
    * @param name the object's name; for a certificate, the hostname of its node
    * @param health the condition
@@ -75,7 +82,7 @@ public record StatusView(
   /**
    * A risk in a cluster that otherwise works.
    *
-   * @param reason the name of a {@link WarningReason}, for example {@code EvenManagerCount}
+   * @param reason the kind of risk as a CamelCase word, for example {@code EvenManagerCount}
    * @param message a human-readable explanation, with the remedy
    */
   public record Warning(String reason, String message) {

@@ -4,7 +4,7 @@ import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
- * A request to suspend a host.
+ * A request to suspend a host, or to replace the exceptions of its suspension.
  *
  * @param allow the IP addresses and CIDR ranges of the clients that still reach the tasks
  */

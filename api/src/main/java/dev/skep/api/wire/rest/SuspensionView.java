@@ -6,7 +6,8 @@ import java.util.List;
 /**
  * Whether a host is suspended, and which proxies do not follow that yet.
  *
- * @param allow the clients that still reach the tasks of a suspended host
+ * @param suspended whether the host is suspended
+ * @param allow the IP addresses and CIDR ranges of the clients that still reach the tasks
  * @param pendingNodes the names of the nodes whose proxy has not confirmed this state. A node that
  *     is down is pending only while it may still serve a floating address.
  * @param downNodes the names of the nodes that had a proxy when they went down

@@ -12,7 +12,8 @@ import java.util.List;
  * @param dataPathAddress the address or interface for overlay traffic
  * @param forceNewCluster whether to create a single-manager cluster from this manager's existing
  *     state
- * @param availability {@code active}, {@code pause}, or {@code drain}
+ * @param availability the initial availability of the node: {@code active}, {@code pause}, or
+ *     {@code drain}
  * @param addressPools the CIDR blocks from which network subnets are allocated, in order of use
  * @param subnetSize the prefix length of allocated subnets
  * @param dataPathPort the UDP port for container traffic between nodes

@@ -6,13 +6,15 @@ import java.util.List;
 /**
  * A request to join a cluster. Empty strings select the daemon's defaults.
  *
- * @param remoteAddresses the manager addresses to try in order, as {@code host} or {@code
- *     host:port}
- * @param token the join token, which also determines the node's role
- * @param advertiseAddress the address advertised to other nodes; see {@link SwarmInitRequest}
+ * @param remoteAddresses (required) the manager addresses to try in order, as {@code host} or
+ *     {@code host:port}
+ * @param token (required) the join token, which also determines the node's role
+ * @param advertiseAddress the address advertised to other nodes: an IP address, interface name, or
+ *     hostname, with an optional port
  * @param listenAddress the listen address for the API and agent sessions
  * @param dataPathAddress the address or interface for overlay traffic
- * @param availability {@code active}, {@code pause}, or {@code drain}
+ * @param availability the initial availability of the node: {@code active}, {@code pause}, or
+ *     {@code drain}
  */
 public record SwarmJoinRequest(
     List<String> remoteAddresses,

@@ -1,11 +1,10 @@
 package dev.skep.api.wire.rest;
 
-import dev.skep.api.model.DashboardSpec;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to change the cluster's settings. A null component leaves the setting unchanged.
+ * A request to change the cluster's settings. A null or omitted field leaves the setting unchanged.
  *
  * @param encryptNetworks whether to encrypt all networks, regardless of their options
  * @param autoRebalance whether to rebalance services after a node has joined or returned
@@ -16,10 +15,17 @@ public record SwarmUpdateRequest(
     @Nullable Boolean autoRebalance,
     @Nullable Dashboard dashboard) {
   /**
-   * A change to a {@link DashboardSpec}. A null component keeps its value.
+   * A change to the dashboard's settings. An omitted field keeps its value, except for {@code
+   * enabled}.
    *
    * @param enabled whether the managers serve the dashboard; false discards all other settings
-   * @param tlsKey the key's secret; if it is null, a new {@code tlsCertificate} resets it
+   * @param port the TCP port, which is initially 2443
+   * @param hosts the DNS names and IPv4 addresses that browsers use, besides the managers'
+   *     advertised addresses
+   * @param tlsCertificate the secret with your PEM certificate chain, or empty to use the cluster's
+   *     CA
+   * @param tlsKey the secret with the private key, or empty for the same secret. A new {@code
+   *     tlsCertificate} resets it.
    */
   public record Dashboard(
       boolean enabled,

@@ -5,7 +5,8 @@ import java.util.List;
 
 /**
  * The cause of a task's failure. The health check output and the log lines are read from the task's
- * node on request. All text is limited in length and free of terminal control sequences.
+ * node on request. Each field has at most 20 lines of 1,000 characters, and contains no terminal
+ * control sequences.
  *
  * @param error the task's error message, or empty if it has none
  * @param healthOutput the output of the last health check if that check failed; otherwise empty

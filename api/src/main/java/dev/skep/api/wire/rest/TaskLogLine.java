@@ -24,6 +24,7 @@ public record TaskLogLine(
   /**
    * A notice that some of the requested logs are unavailable or incomplete.
    *
+   * @param message a description of which logs are missing and why
    * @param unread whether lines may exist that were not read; false if a task has no log yet, or if
    *     a size limit has discarded the lines
    * @param archiveError whether a node failed to read an archived log, such as a damaged file

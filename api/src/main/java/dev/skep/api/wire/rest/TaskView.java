@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The API representation of a task.
+ * A task, which is one instance of a service that runs in a container.
  *
  * @param id the task ID
  * @param name {@code service.slot}, or {@code service.node} for a task of a global service

@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the token's ID, which is not secret
  * @param name the token's name
- * @param role {@code viewer}, {@code deployer} or {@code admin}
- * @param stacks the patterns of the stacks that a deployer manages
- * @param grants the exceptions to a deployer's limits
- * @param domains the patterns of the hosts to which a deployer's routes are limited
+ * @param role the token's role. Allowed values: {@code viewer}, {@code deployer} or {@code admin}.
+ * @param stacks the names of the stacks that a deployer manages, in which {@code *} matches any
+ *     characters
+ * @param grants the exceptions to a deployer's limits, such as {@code bind-mounts}
+ * @param domains the hosts to which a deployer's routes are limited, such as {@code *.example.com}.
+ *     Empty for no limit.
  * @param quota a deployer's quota and its use, or null for another role
  * @param certificate whether the token has a client certificate
  * @param createdBy the name of the principal that created the token
@@ -46,9 +48,18 @@ public record TokenView(
   }
 
   /**
-   * A request to create a token.
+   * A request to create an access token.
    *
-   * @param quota a deployer's quota, or null for the defaults
+   * @param name (required) the token's name
+   * @param role (required) the token's role. Allowed values: {@code viewer}, {@code deployer} or
+   *     {@code admin}.
+   * @param stacks the names of the stacks that a deployer manages, in which {@code *} matches any
+   *     characters
+   * @param grants the exceptions to a deployer's limits, such as {@code bind-mounts}
+   * @param domains the hosts to which a deployer's routes are limited, such as {@code
+   *     *.example.com}. Empty for no limit.
+   * @param quota a deployer's quota, or null for the defaults. A limit that is 0 or absent has its
+   *     default.
    * @param ttlSeconds the token's lifetime, or 0 if it does not expire
    * @param certificate whether to also create a client certificate
    */
@@ -92,7 +103,8 @@ public record TokenView(
    *     manager that sent this response
    * @param ca the cluster's root certificate in PEM format
    * @param certificate the client certificate in PEM format, or empty if none was requested
-   * @param key the certificate's private key in PEM format, or empty if none was requested
+   * @param key the private key of the client certificate in PEM format, or empty if none was
+   *     requested
    */
   public record Credentials(
       String token, List<String> managers, String ca, String certificate, String key) {

@@ -25,7 +25,7 @@ public record UnlockKeyView(String key, List<String> unreachableManagers) {
   /**
    * A request that contains an unlock key.
    *
-   * @param key {@code SWMKEY-1-}, followed by 32 random bytes in base64 without padding
+   * @param key (required) {@code SWMKEY-1-}, followed by 32 random bytes in base64 without padding
    */
   public record Request(String key) {
     public Request {

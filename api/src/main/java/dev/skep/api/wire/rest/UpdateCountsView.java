@@ -40,6 +40,7 @@ public record UpdateCountsView(List<Update> updates) {
   /**
    * A number of requests, and how many of them failed.
    *
+   * @param requests the number of requests
    * @param errors the requests that got status 5xx, or no valid response
    * @param brokenRequests the errors of requests that no task has recently answered successfully,
    *     by a hash of their client, method and URL. Errors of a client without any success are also

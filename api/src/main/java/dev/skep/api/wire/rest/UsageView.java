@@ -54,11 +54,13 @@ public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
    * A task's resource usage during its node's latest measurement interval.
    *
    * @param task the task ID
-   * @param cpu the CPU usage, in cores
+   * @param cpu the CPU usage, in cores. For example, 0.5 is half of one core.
    * @param memoryBytes the memory usage, excluding reclaimable memory
    * @param memoryLimitBytes the memory limit, or null if there is none
-   * @param receivedPerSecond the network receive rate, in bytes per second
-   * @param sentPerSecond the network transmit rate, in bytes per second
+   * @param receivedPerSecond the network receive rate, in bytes per second, or 0 for a task on the
+   *     host network
+   * @param sentPerSecond the network transmit rate, in bytes per second, or 0 for a task on the
+   *     host network
    */
   public record Task(
       String task,

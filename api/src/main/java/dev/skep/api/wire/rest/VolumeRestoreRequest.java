@@ -10,7 +10,8 @@ import java.util.List;
  * @param snapshot a snapshot ID; by default, the backup's latest complete snapshot of the source
  * @param source the name of the volume in the snapshot; by default, that of the restored volume
  * @param node the node that receives the data; by default, the volume's node if it is available
- * @param force whether to restore although that can lose data
+ * @param force whether to restore although that can lose data. The {@code force} parameter has the
+ *     same effect.
  */
 public record VolumeRestoreRequest(
     String backup, String snapshot, String source, String node, boolean force) {

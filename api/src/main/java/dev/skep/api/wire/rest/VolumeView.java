@@ -54,9 +54,10 @@ public record VolumeView(
   /**
    * A copy from which the volume's services might continue.
    *
-   * @param role {@code newer}, {@code primary}, {@code outdated}, {@code standby}, {@code
-   *     snapshot}, {@code diverged}, {@code retained}, {@code pre-restore}, {@code released},
-   *     {@code previous}, {@code unknown}, {@code recreated}, {@code incomplete} or {@code missing}
+   * @param role the copy's relation to the volume. Allowed values: {@code newer}, {@code primary},
+   *     {@code outdated}, {@code standby}, {@code snapshot}, {@code diverged}, {@code retained},
+   *     {@code pre-restore}, {@code released}, {@code previous}, {@code unknown}, {@code
+   *     recreated}, {@code incomplete} or {@code missing}.
    * @param name the name of the volume that has the data, or the short ID of a snapshot
    * @param node the hostname of the node that has the copy, or empty for a snapshot
    * @param backup the name of the backup that saved a snapshot, or empty
@@ -78,8 +79,9 @@ public record VolumeView(
    *
    * @param nodeId the ID of the node that receives the data
    * @param node the hostname of that node
-   * @param phase {@code copying} while the tasks run, {@code stopping} until they have stopped, and
-   *     then {@code finishing}. A failover is {@code fencing}, and then {@code promoting}.
+   * @param phase the current phase. Allowed values: {@code copying} while the tasks run, {@code
+   *     stopping} until they have stopped, and then {@code finishing}. A failover is {@code
+   *     fencing}, and then {@code promoting}.
    * @param volumes the names of all volumes that move together, sorted
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
    * @param budgetWait why a disruption budget does not allow the tasks to stop now, or null
@@ -120,10 +122,11 @@ public record VolumeView(
    *
    * @param nodeId the node's ID
    * @param node the node's hostname
-   * @param nodeState the node's state, or {@code removed} if it has left the cluster
-   * @param status {@code bound}, {@code missing}, {@code recreated}, {@code outdated}, {@code
-   *     newer}, {@code diverged}, {@code unbound}, {@code released}, {@code standby}, {@code
-   *     retained} or {@code incomplete}
+   * @param nodeState the node's state. Allowed values: {@code ready}, {@code down}, {@code
+   *     unknown}, {@code disconnected}, or {@code removed} if it has left the cluster.
+   * @param status the copy's relation to the binding. Allowed values: {@code bound}, {@code
+   *     missing}, {@code recreated}, {@code outdated}, {@code newer}, {@code diverged}, {@code
+   *     unbound}, {@code released}, {@code standby}, {@code retained} or {@code incomplete}.
    * @param sizeBytes the total size of the files, or null if it was not requested or is unknown
    * @param sizeError why the node could not be queried for the size, or empty
    * @param services the names of the services that use this copy
@@ -146,7 +149,7 @@ public record VolumeView(
    *
    * @param id the short ID of the snapshot
    * @param backup the name of the backup that saved it
-   * @param time the time at which the snapshot was started
+   * @param time the time at which the snapshot was started; later changes may be absent from it
    * @param onVolumeDisk whether the repository is on the volume's own file system
    */
   public record Snapshot(String id, String backup, Instant time, boolean onVolumeDisk) {}
@@ -154,9 +157,10 @@ public record VolumeView(
   /**
    * A request to move a volume.
    *
-   * @param node the ID, ID prefix or hostname of the node that receives the data
+   * @param node (required) the ID, ID prefix or hostname of the node that receives the data
    * @param replace whether to delete a volume with the same name on that node
-   * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
+   * @param bytesPerSecond the bandwidth limit while the tasks run, at least 1024, or 0 (the
+   *     default) for none
    */
   public record MoveRequest(String node, boolean replace, long bytesPerSecond) {
     public MoveRequest {

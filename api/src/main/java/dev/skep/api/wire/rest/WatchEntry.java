@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param source the controller or admission operation that caused the change (events only)
  * @param firstAt the time of the first occurrence, or null if there is only one or it is unknown
  * @param count the number of occurrences that this entry represents; 1 unless repeats of an event
- *     were folded, in which case the other components describe the latest occurrence
+ *     were folded, in which case the other fields describe the latest occurrence
  * @param warning whether the entry is an event that reports a problem
  * @param category {@code deployment}, {@code change}, {@code problem}, {@code recovery}, or {@code
  *     routine} (events only)
