@@ -36,6 +36,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -533,6 +535,40 @@ class CliVolumeFailoverTest {
 
     restartPrimary();
     awaitRunningOn(OTHER);
+  }
+
+  @Test
+  void hangingPromotionDelaysNeitherACancellationNorTheNextFailover() throws Exception {
+    deploy(MANUAL);
+    failPrimary();
+    Semaphore response = new Semaphore(0);
+    AtomicBoolean interrupted = new AtomicBoolean();
+    manager
+        .standbyCopies()
+        .setBefore(call -> {
+          if (call.operation() == FakeStandbyCopies.Operation.PROMOTE && !interrupted.get()) {
+            try {
+              response.acquire();
+            } catch (InterruptedException e) {
+              interrupted.set(true);
+              response.acquireUninterruptibly();
+              throw e;
+            }
+          }
+        });
+    try {
+      run("volume failover --detach --force data");
+      Polling.until(response::hasQueuedThreads);
+
+      run("volume move --cancel data");
+
+      assertThat(volume("data").isBusy()).isFalse();
+      Polling.until(interrupted::get);
+      run("volume failover --force data");
+      assertPromoted();
+    } finally {
+      response.release();
+    }
   }
 
   @Test

@@ -9,9 +9,14 @@ import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +28,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class TermContext {
   private static final Duration COMMIT_RETRY_DELAY = Duration.ofSeconds(1);
+
+  /** The interval at which a planner checks its timeouts during a supervised call. */
+  private static final Duration SUPERVISION_INTERVAL = Duration.ofSeconds(1);
+
   private static final Logger LOG = LoggerFactory.getLogger(TermContext.class);
 
   private final ClusterAccess cluster;
@@ -33,6 +42,7 @@ public final class TermContext {
   private final Map<ConcurrencyLimit, String> acquired = new ConcurrentHashMap<>();
 
   private volatile boolean canceled;
+  private volatile @Nullable Thread lastCall;
 
   TermContext(ClusterAccess cluster, long term, Signal commits) {
     this.cluster = cluster.inTerm(term);
@@ -137,6 +147,52 @@ public final class TermContext {
   /** Makes {@link #await} check a condition that depends on more than the cluster state. */
   public void wakeUp() {
     commits.raise();
+  }
+
+  /**
+   * Runs a call on another thread, so that a node that hangs cannot block the activity. If the
+   * planner replaces the call or this method throws, the call is interrupted but not awaited.
+   *
+   * @param planner returns the step that replaces the call, if any. It is checked after every
+   *     commit, and every second.
+   * @param onCancel runs after an unfinished call has been interrupted, for example to close its
+   *     connections
+   */
+  public <T, S> CallResult<T, S> supervise(
+      Callable<T> call, Function<ClusterState, Optional<S>> planner, Runnable onCancel)
+      throws InterruptedException {
+    FutureTask<T> future =
+        new FutureTask<>(call) {
+          @Override
+          protected void done() {
+            wakeUp();
+          }
+        };
+    lastCall = Thread.ofVirtual().name(Thread.currentThread().getName() + "-step").start(future);
+    Optional<S> replacement = Optional.empty();
+    try {
+      while (!future.isDone() && replacement.isEmpty()) {
+        await(state -> future.isDone() || planner.apply(state).isPresent(), SUPERVISION_INTERVAL);
+        replacement = planner.apply(state());
+      }
+    } finally {
+      if (future.cancel(true)) {
+        onCancel.run();
+      }
+    }
+    return switch (future.state()) {
+      case SUCCESS -> new CallResult.Succeeded<>(future.resultNow());
+      case FAILED -> new CallResult.Failed<>(future.exceptionNow());
+      case CANCELLED, RUNNING -> new CallResult.Interrupted<>(replacement.orElseThrow());
+    };
+  }
+
+  /** Waits for the thread of the latest supervised call, which can outlive its interrupt. */
+  public void joinLastCall() throws InterruptedException {
+    @Nullable Thread thread = lastCall;
+    if (thread != null) {
+      thread.join();
+    }
   }
 
   /** Waits for a fixed time, for example before a node is contacted again. */

@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Performs the steps that {@link FailoverPlanner} chooses. The key of a failover is its attempt.
+ *
+ * <p>Calls to the node need no {@link TermContext#supervise supervision}. The planner aborts only
+ * because of the result of a call, and a cancellation ends the key, which interrupts the call.
  */
 public final class FailoverTask implements LeaderTask<Id> {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);

@@ -13,6 +13,7 @@ import dev.skep.controllers.volume.MovePlanner;
 import dev.skep.controllers.volume.MoveProgress;
 import dev.skep.controllers.volume.MoveStep;
 import dev.skep.server.cluster.store.AdmissionFunction;
+import dev.skep.server.leader.runtime.CallResult;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
@@ -22,8 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,9 +44,6 @@ final class MoveActivity implements LeaderTask.Activity {
 
   /** The connections for the next step. An interrupted or failed step closes them. */
   private @Nullable MoveNodes nodes;
-
-  /** The thread of the latest step. It can outlive the step if that was interrupted. */
-  private @Nullable Thread stepThread;
 
   private volatile Optional<Instant> transferredAt = Optional.empty();
 
@@ -123,9 +119,7 @@ final class MoveActivity implements LeaderTask.Activity {
       return;
     }
     try {
-      if (stepThread != null) {
-        stepThread.join();
-      }
+      context.joinLastCall();
       current = null;
     } finally {
       disconnect();
@@ -155,40 +149,19 @@ final class MoveActivity implements LeaderTask.Activity {
   /** Performs a step on another thread, so that a node that hangs cannot delay an abort. */
   private MoveProgress supervise(MoveStep step, MoveProgress progress) throws InterruptedException {
     MoveNodes connections = nodes(progress);
-    FutureTask<MoveProgress> future =
-        new FutureTask<>(() -> perform(step, progress, connections)) {
-          @Override
-          protected void done() {
-            context.wakeUp();
-          }
-        };
     transferredAt = Optional.empty();
-    stepThread = Thread.ofVirtual().name("skep-volume-move-step").start(future);
-    Optional<MoveStep> interruption = Optional.empty();
-    try {
-      while (!future.isDone() && interruption.isEmpty()) {
-        context.await(state -> future.isDone() || interruption(state, progress).isPresent(), DELAY);
-        interruption = interruption(context.state(), progress);
-      }
-    } finally {
-      if (future.cancel(true)) {
-        disconnect();
-      }
-    }
-    if (future.state() == Future.State.FAILED
-        && future.exceptionNow() instanceof InterruptedException canceled) {
-      throw canceled;
-    }
-    return switch (future.state()) {
-      case SUCCESS -> future.resultNow();
-      case FAILED -> failed(step, progress, future.exceptionNow());
-      case CANCELLED, RUNNING ->
-          perform(interruption.orElseThrow(), withTransfer(progress), nodes(progress));
+    CallResult<MoveProgress, MoveStep> result =
+        context.supervise(
+            () -> perform(step, progress, connections),
+            state -> MovePlanner.interruption(state, withTransfer(progress), now()),
+            this::disconnect);
+    return switch (result) {
+      case CallResult.Succeeded(MoveProgress next) -> next;
+      case CallResult.Failed(InterruptedException canceled) -> throw canceled;
+      case CallResult.Failed(Throwable cause) -> failed(step, progress, cause);
+      case CallResult.Interrupted(MoveStep replacement) ->
+          perform(replacement, withTransfer(progress), nodes(progress));
     };
-  }
-
-  private Optional<MoveStep> interruption(ClusterState state, MoveProgress progress) {
-    return MovePlanner.interruption(state, withTransfer(progress), now());
   }
 
   private MoveProgress withTransfer(MoveProgress progress) {

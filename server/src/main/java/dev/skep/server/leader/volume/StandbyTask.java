@@ -11,6 +11,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.controllers.volume.StandbyPlanner;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
+import dev.skep.server.leader.runtime.CallResult;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
@@ -18,12 +19,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Runs the rounds of standby volumes. The key of a group is the name of its first volume. This
@@ -88,9 +86,6 @@ public final class StandbyTask implements LeaderTask<String> {
 
   /** Performs the steps that {@link StandbyPlanner} chooses for one group. */
   private final class Rounds implements Activity {
-    /** The interval at which the planner checks its timeouts. */
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-
     private final TermContext context;
     private final StandbyProgress progress;
 
@@ -155,36 +150,26 @@ public final class StandbyTask implements LeaderTask<String> {
     /** Performs a call on another thread, so that a node that hangs cannot block the activity. */
     private void supervise(StandbyStep.Call call) throws InterruptedException {
       AtomicReference<Instant> progressAt = new AtomicReference<>(clock.instant());
-      FutureTask<Consumer<StandbyProgress>> future =
-          new FutureTask<>(() ->
-              calls.perform(
-                  call, context.state(), context.term(), () -> progressAt.set(clock.instant()))) {
-            @Override
-            protected void done() {
-              context.wakeUp();
-            }
-          };
-      Function<ClusterState, Optional<StandbyStep>> interruption =
-          state ->
-              StandbyPlanner.interruption(
-                  state, progress, call, Objects.requireNonNull(progressAt.get()), clock.instant());
-      Thread.ofVirtual().name("skep-standby-step").start(future);
-      Optional<StandbyStep> replacement = Optional.empty();
-      try {
-        while (!future.isDone() && replacement.isEmpty()) {
-          context.await(
-              state -> future.isDone() || interruption.apply(state).isPresent(), POLL_INTERVAL);
-          replacement = interruption.apply(context.state());
-        }
-      } finally {
-        future.cancel(true);
-      }
+      CallResult<Consumer<StandbyProgress>, StandbyStep> result =
+          context.supervise(
+              () ->
+                  calls.perform(
+                      call, context.state(), context.term(), () -> progressAt.set(clock.instant())),
+              state ->
+                  StandbyPlanner.interruption(
+                      state,
+                      progress,
+                      call,
+                      Objects.requireNonNull(progressAt.get()),
+                      clock.instant()),
+              () -> {});
       Instant now = clock.instant();
-      switch (future.state()) {
-        case SUCCESS -> future.resultNow().accept(progress);
-        case FAILED ->
-            progress.afterFailure(call, VolumeException.failureOf(future.exceptionNow()), now);
-        case CANCELLED, RUNNING -> progress.afterInterruption(call, replacement.orElseThrow(), now);
+      switch (result) {
+        case CallResult.Succeeded(Consumer<StandbyProgress> update) -> update.accept(progress);
+        case CallResult.Failed(Throwable cause) ->
+            progress.afterFailure(call, VolumeException.failureOf(cause), now);
+        case CallResult.Interrupted(StandbyStep replacement) ->
+            progress.afterInterruption(call, replacement, now);
       }
     }
   }
