@@ -19,14 +19,10 @@ import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchRequest;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchResult;
 import dev.skep.api.wire.agent.SessionMessage.ImageFetchStatus;
-import dev.skep.api.wire.agent.SessionMessage.ImageUsageRequest;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
-import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
-import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
-import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.ImageSpaceView;
@@ -500,13 +496,20 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Returns the lease request to send to the managers, or empty if none is needed. The caller must
-   * send it immediately.
+   * Returns the pending lease request, image usage query, and reports of pulls, volumes, and disks.
+   * Each message is returned only once, so the caller must send them immediately.
    *
-   * @param due whether it is time to repeat the previous request
+   * @param due whether it is time to repeat the previous lease request
    */
-  public Optional<LeaseRequest> pollLeaseRequest(boolean due) {
-    return leases.pollRequest(due);
+  public List<SessionMessage> pollReports(boolean due) {
+    return Stream.<Optional<? extends SessionMessage>>of(
+            leases.pollRequest(due),
+            images.flatMap(ImageGarbageCollector::pollQuery),
+            updateImages.pollReport(),
+            volumes.pollReport(),
+            disks.flatMap(it -> it.monitor().pollReport()))
+        .<SessionMessage>flatMap(Optional::stream)
+        .toList();
   }
 
   /** Handles a manager's response to a lease request. */
@@ -515,24 +518,11 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Returns the pending query about which images can be removed, or empty if there is none. The
-   * caller must send it immediately.
-   */
-  public Optional<ImageUsageRequest> pollImageUsageQuery() {
-    return images.flatMap(ImageGarbageCollector::pollQuery);
-  }
-
-  /**
    * Handles a manager's response to an image usage query, which lists the images that are safe to
    * remove.
    */
   public void onUnusedImages(UnusedImages response) {
     images.ifPresent(collector -> collector.onUnusedImages(response.images()));
-  }
-
-  /** Returns the disk pressure if it has changed. The caller must send it immediately. */
-  public Optional<SessionMessage.DiskReport> pollDiskReport() {
-    return disks.flatMap(it -> it.monitor().pollReport());
   }
 
   /** Returns the space for further images, or empty if it is unknown or not limited. */
@@ -621,14 +611,6 @@ public final class Agent implements AutoCloseable {
     updateImages.request(message.templates());
   }
 
-  /**
-   * Returns the results of the requested pulls if they have changed. The caller must send them
-   * immediately.
-   */
-  public Optional<PullReport> pollPullReport() {
-    return updateImages.pollReport();
-  }
-
   private boolean hasUpdateImage(AssignedTask task) {
     return updateImages.hasProvided(task);
   }
@@ -647,14 +629,6 @@ public final class Agent implements AutoCloseable {
   /** Ends the protection of all volumes, because this node has left the cluster. Blocks. */
   public void releaseVolumes() {
     volumes.release();
-  }
-
-  /**
-   * Returns the volume inventory if it has changed or has not been reported in this session. The
-   * caller must send it immediately.
-   */
-  public Optional<VolumeReport> pollVolumeReport() {
-    return volumes.pollReport();
   }
 
   /** Returns the queue of status reports to be sent to the managers. */

@@ -55,7 +55,7 @@ class DiskPressureTest {
 
   private Optional<DiskReport> reportAfterTwoChecks() {
     node.advance(DiskMonitor.CHECK_INTERVAL.multipliedBy(2));
-    return node.agent.pollDiskReport();
+    return AgentReports.poll(node.agent, DiskReport.class);
   }
 
   @Test

@@ -38,7 +38,10 @@ class UpdateImagePullerTest {
   }
 
   private List<String> reportedErrors() {
-    return node.agent.pollPullReport().map(PullReport::results).orElse(List.of()).stream()
+    return AgentReports.poll(node.agent, PullReport.class)
+        .map(PullReport::results)
+        .orElse(List.of())
+        .stream()
         .map(PullResult::error)
         .toList();
   }
@@ -253,7 +256,7 @@ class UpdateImagePullerTest {
       assertThat(
               await()
                   .atMost(Duration.ofMinutes(1))
-                  .until(agent::pollPullReport, Optional::isPresent))
+                  .until(() -> AgentReports.poll(agent, PullReport.class), Optional::isPresent))
           .contains(new PullReport(List.of(new PullResult(fix.id(), fix.service(), ""))));
     } finally {
       threads.shutdownNow();
@@ -296,13 +299,13 @@ class UpdateImagePullerTest {
     mounts.forEach(mount -> node.runtime.missingPaths.add(mount.source()));
 
     request(Tasks.task(9, container -> container.mounts(mounts)));
-    assertThat(node.agent.pollPullReport().orElseThrow().results())
+    assertThat(AgentReports.poll(node.agent, PullReport.class).orElseThrow().results())
         .extracting(PullResult::missingPath)
         .containsExactly("/srv/keys");
 
     node.runtime.missingPaths.remove("/srv/keys");
     node.advance(Duration.ofMinutes(1));
-    assertThat(node.agent.pollPullReport().orElseThrow().results())
+    assertThat(AgentReports.poll(node.agent, PullReport.class).orElseThrow().results())
         .extracting(PullResult::missingPath)
         .containsExactly("");
   }

@@ -35,7 +35,8 @@ class VolumeReconcilerTest {
 
   @Test
   void reportsANewVolumeOnceAndWithoutDelay() {
-    assertThat(node.agent.pollVolumeReport()).contains(new VolumeReport(VolumeInventory.EMPTY));
+    assertThat(AgentReports.poll(node.agent, VolumeReport.class))
+        .contains(new VolumeReport(VolumeInventory.EMPTY));
     List<Mount> mounts =
         List.of(
             volume("data-{{.Task.Slot}}", "/data"),
@@ -45,18 +46,19 @@ class VolumeReconcilerTest {
     node.agent.assign(fullAssignment(Tasks.task(1, container -> container.mounts(mounts))));
 
     VolumeInventory expected = VolumeInventory.of(List.of("data-1"), List.of("shared"));
-    assertThat(node.agent.pollVolumeReport()).contains(new VolumeReport(expected));
-    assertThat(node.agent.pollVolumeReport()).isEmpty();
+    assertThat(AgentReports.poll(node.agent, VolumeReport.class))
+        .contains(new VolumeReport(expected));
+    assertThat(AgentReports.poll(node.agent, VolumeReport.class)).isEmpty();
     assertThat(node.agent.describe().volumes()).isEqualTo(expected);
   }
 
   @Test
   void repeatsTheReportInANewSession() {
-    node.agent.pollVolumeReport();
+    AgentReports.poll(node.agent, VolumeReport.class);
 
     node.agent.onSessionStart();
 
-    assertThat(node.agent.pollVolumeReport()).isPresent();
+    assertThat(AgentReports.poll(node.agent, VolumeReport.class)).isPresent();
   }
 
   @Test
@@ -65,12 +67,12 @@ class VolumeReconcilerTest {
     node.replaceAgent(AssignmentCache.none());
     node.agent.onSessionStart();
     assertThat(node.agent.describe().volumes()).isNull();
-    assertThat(node.agent.pollVolumeReport()).isEmpty();
+    assertThat(AgentReports.poll(node.agent, VolumeReport.class)).isEmpty();
 
     node.runtime.setOutage(false);
     node.advance(Agent.Settings.defaults().resyncInterval());
 
-    assertThat(node.agent.pollVolumeReport()).isPresent();
+    assertThat(AgentReports.poll(node.agent, VolumeReport.class)).isPresent();
   }
 
   private static final VolumeStamp STAMP = new VolumeStamp(new Id(3, 3), 10, "a", true);

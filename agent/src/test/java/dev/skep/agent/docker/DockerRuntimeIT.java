@@ -5,6 +5,7 @@ import static dev.skep.agent.Tasks.incrementalAssignment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.agent.AgentReports;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ProxyHost;
@@ -160,7 +161,10 @@ class DockerRuntimeIT {
         await()
             .atMost(TIMEOUT)
             .until(
-                () -> node.agent.pollPullReport().map(PullReport::results).orElse(List.of()),
+                () ->
+                    AgentReports.poll(node.agent, PullReport.class)
+                        .map(PullReport::results)
+                        .orElse(List.of()),
                 reported -> reported.size() == 2);
     assertThat(node.agent.describe().pullsBeforeUpdates()).isTrue();
     assertThat(results.getFirst().error()).isEmpty();

@@ -53,6 +53,7 @@ import dev.skep.server.metrics.AgentMetrics;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -552,16 +553,10 @@ final class LocalAgent implements NodeAgent {
 
   @Override
   public List<SessionMessage> pendingRequests(boolean due) {
-    Stream<SessionMessage> requests =
-        Stream.<Optional<? extends SessionMessage>>of(
-                agent.pollLeaseRequest(due),
-                agent.pollImageUsageQuery(),
-                agent.pollPullReport(),
-                agent.pollVolumeReport(),
-                agent.pollDiskReport(),
-                networkStatus.poll())
-            .<SessionMessage>flatMap(Optional::stream);
-    return Stream.concat(requests, agent.pollImageFetchRequests().stream()).toList();
+    List<SessionMessage> requests = new ArrayList<>(agent.pollReports(due));
+    networkStatus.poll().ifPresent(requests::add);
+    requests.addAll(agent.pollImageFetchRequests());
+    return requests;
   }
 
   @Override
