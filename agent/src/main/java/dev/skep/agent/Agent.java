@@ -1,11 +1,19 @@
 package dev.skep.agent;
 
 import dev.skep.agent.AssignmentCache.CachedState;
+import dev.skep.agent.disk.DiskLimit;
+import dev.skep.agent.disk.ImageDownloader;
+import dev.skep.agent.disk.ReclaimRules;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.files.PayloadStore;
+import dev.skep.agent.images.ImageFetcher;
+import dev.skep.agent.images.ImageGarbageCollector;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
+import dev.skep.agent.timing.AgentScheduler;
+import dev.skep.agent.timing.ExecutionContext;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -28,14 +36,12 @@ import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -131,15 +137,6 @@ public final class Agent implements AutoCloseable {
           resyncInterval, restoreDelay, parallelTasks, parallelPulls, imageGcThreshold, percent);
     }
   }
-
-  /**
-   * The clock, timers and executor that an agent uses.
-   *
-   * @param clock the source of the current time
-   * @param timers schedules delayed callbacks
-   * @param executor runs blocking work; it should use virtual threads
-   */
-  public record ExecutionContext(InstantSource clock, Timers timers, Executor executor) {}
 
   /**
    * Creates an agent, which stays inactive until {@link #start} is called.

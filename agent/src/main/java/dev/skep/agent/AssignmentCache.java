@@ -1,5 +1,7 @@
 package dev.skep.agent;
 
+import dev.skep.agent.disk.EvictionHold;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.DiskPressure.Content;

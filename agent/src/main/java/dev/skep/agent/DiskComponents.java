@@ -1,9 +1,18 @@
 package dev.skep.agent;
 
 import dev.skep.agent.AssignmentCache.CachedState;
+import dev.skep.agent.disk.DiskLimit;
+import dev.skep.agent.disk.DiskMonitor;
+import dev.skep.agent.disk.DiskReclaimer;
+import dev.skep.agent.disk.DiskUsageReporter;
+import dev.skep.agent.disk.ImageDownloader;
+import dev.skep.agent.disk.ReclaimRules;
+import dev.skep.agent.files.PayloadStore;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.SpareFiles;
+import dev.skep.agent.timing.AgentScheduler;
+import dev.skep.agent.timing.ExecutionContext;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -41,7 +50,7 @@ record DiskComponents(
   static Optional<DiskComponents> create(
       ContainerRuntime runtime,
       DiskLimit limit,
-      Agent.ExecutionContext context,
+      ExecutionContext context,
       AgentScheduler scheduler,
       PayloadStore payloads,
       Callbacks agent) {

@@ -1,7 +1,10 @@
 package dev.skep.agent;
 
-import dev.skep.agent.EvictionPolicy.Sample;
-import dev.skep.agent.EvictionPolicy.Victim;
+import dev.skep.agent.disk.DiskLimit;
+import dev.skep.agent.disk.EvictionHold;
+import dev.skep.agent.disk.EvictionPolicy;
+import dev.skep.agent.disk.EvictionPolicy.Sample;
+import dev.skep.agent.disk.EvictionPolicy.Victim;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.NodeStorage;
@@ -12,6 +15,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DiskPressure.Content;

@@ -3,6 +3,7 @@ package dev.skep.agent;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;

@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import dev.skep.agent.timing.AgentScheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;

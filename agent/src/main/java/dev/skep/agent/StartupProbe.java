@@ -1,10 +1,12 @@
 package dev.skep.agent;
 
+import dev.skep.agent.lifecycle.HealthCheckRunner;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Exited;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.agent.task.PendingHealthCheck;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;

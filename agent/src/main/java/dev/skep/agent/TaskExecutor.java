@@ -1,5 +1,8 @@
 package dev.skep.agent;
 
+import dev.skep.agent.disk.ImageDownloader;
+import dev.skep.agent.files.PayloadStore;
+import dev.skep.agent.images.ImageFetcher;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;

@@ -2,6 +2,8 @@ package dev.skep.agent;
 
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
+import dev.skep.agent.lifecycle.HealthCheckRunner;
+import dev.skep.agent.lifecycle.TaskLifecycle;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.LifecycleStatus;
@@ -11,6 +13,7 @@ import dev.skep.agent.task.TaskAction;
 import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.StatusCause;

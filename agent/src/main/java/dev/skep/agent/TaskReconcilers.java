@@ -2,12 +2,16 @@ package dev.skep.agent;
 
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.files.PayloadStore;
+import dev.skep.agent.lifecycle.HealthCheckRunner;
+import dev.skep.agent.lifecycle.TaskLifecycle;
 import dev.skep.agent.proxy.ProxyTasks;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskGoal;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.util.CoalescingTask;

@@ -2,6 +2,7 @@ package dev.skep.agent;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.PullDecision;
+import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.util.CoalescingTask;

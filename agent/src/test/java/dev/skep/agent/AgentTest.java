@@ -12,6 +12,7 @@ import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.agent.timing.ExecutionContext;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -326,7 +327,7 @@ class AgentTest {
                 runtime,
                 AssignmentCache.none(),
                 new StatusOutbox(() -> {}),
-                new Agent.ExecutionContext(clock, (when, quick) -> {}, threads),
+                new ExecutionContext(clock, (when, quick) -> {}, threads),
                 LeaseManager.withoutWatchdog(clock::millis),
                 new SimulatedDataPlane())) {
       agent.start();

@@ -2,6 +2,7 @@ package dev.skep.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.disk.DiskMonitor;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.DiskPressure;

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /** A disk of 1,000 bytes that holds the images and archived logs of a {@link FaultyRuntime}. */
-final class FakeDisk implements NodeStorage, ImageStore, LogStore {
+public final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   private static final long SIZE = 1_000;
   private static final long IMAGE_BYTES = 100;
 
@@ -59,12 +59,12 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   boolean completesWhenCanceled;
 
   /** The layers of canceled downloads, which the containerd store keeps. */
-  volatile long partialBytes;
+  public volatile long partialBytes;
 
   private final FaultyRuntime runtime;
   private final Map<Id, String> imageOfTask = new HashMap<>();
 
-  FakeDisk(FaultyRuntime runtime) {
+  public FakeDisk(FaultyRuntime runtime) {
     this.runtime = runtime;
   }
 

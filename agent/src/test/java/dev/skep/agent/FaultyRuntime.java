@@ -37,7 +37,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Adds fault injection to a {@link SimulatedRuntime}. */
-final class FaultyRuntime implements ContainerRuntime {
+public final class FaultyRuntime implements ContainerRuntime {
   /** The images that the node lacks until they are pulled. */
   final Set<String> missingImages = ConcurrentHashMap.newKeySet();
 
@@ -76,8 +76,8 @@ final class FaultyRuntime implements ContainerRuntime {
   private volatile boolean unavailable;
   private volatile boolean droppingEvents;
 
-  volatile String diskFailure = "";
-  volatile Runnable duringDiskCheck = () -> {};
+  public volatile String diskFailure = "";
+  public volatile Runnable duringDiskCheck = () -> {};
   final Set<String> missingPaths = ConcurrentHashMap.newKeySet();
 
   /**
@@ -90,17 +90,17 @@ final class FaultyRuntime implements ContainerRuntime {
    * @param ignoresStopSignal whether the container keeps running until it is killed
    * @param endlessPull whether the image pull never completes
    */
-  record Behavior(
+  public record Behavior(
       String createError,
       String startError,
       boolean healthCheck,
       boolean ignoresStopSignal,
       boolean endlessPull) {
     /** The default behavior, in which every operation succeeds. */
-    static final Behavior DEFAULT = new Behavior("", "", false, false, false);
+    public static final Behavior DEFAULT = new Behavior("", "", false, false, false);
   }
 
-  FaultyRuntime(Function<AssignedTask, Behavior> behaviors) {
+  public FaultyRuntime(Function<AssignedTask, Behavior> behaviors) {
     this.behaviors = behaviors;
     delegate.watch(
         new Watcher() {
@@ -188,7 +188,7 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   /** Starts or ends an engine outage. Containers keep running during the outage. */
-  void setOutage(boolean enabled) {
+  public void setOutage(boolean enabled) {
     unavailable = enabled;
     if (!enabled) {
       watchers.forEach(Watcher::onEventsLost);

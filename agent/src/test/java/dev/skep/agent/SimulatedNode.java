@@ -2,6 +2,7 @@ package dev.skep.agent;
 
 import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.timing.ExecutionContext;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
@@ -67,7 +68,7 @@ final class SimulatedNode {
             runtime,
             cache,
             new StatusOutbox(() -> {}),
-            new Agent.ExecutionContext(
+            new ExecutionContext(
                 () -> now,
                 (when, callback) -> timers.add(new PendingTimer(when, callback)),
                 Runnable::run),

@@ -2,12 +2,15 @@ package dev.skep.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.lifecycle.HealthCheckRunner;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer.Exited;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.agent.task.PendingHealthCheck;
+import dev.skep.agent.timing.AgentScheduler;
+import dev.skep.agent.timing.ExecutionContext;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.TaskState;
@@ -40,7 +43,7 @@ class StartupProbeTest {
 
   private final AgentScheduler scheduler =
       new AgentScheduler(
-          new Agent.ExecutionContext(
+          new ExecutionContext(
               () -> now,
               (when, callback) -> timers.add(new Timer(when, callback)),
               job -> timers.add(new Timer(now.plus(commandDuration), job))));

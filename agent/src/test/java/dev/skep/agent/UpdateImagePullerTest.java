@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.RegistryCredentials;
+import dev.skep.agent.timing.ExecutionContext;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -205,7 +206,7 @@ class UpdateImagePullerTest {
             runtime,
             AssignmentCache.none(),
             outbox,
-            new Agent.ExecutionContext(clock, (_, _) -> {}, threads),
+            new ExecutionContext(clock, (_, _) -> {}, threads),
             LeaseManager.withoutWatchdog(clock::millis),
             new FakeDataPlane())) {
       agent.onRequestedPulls(
@@ -245,7 +246,7 @@ class UpdateImagePullerTest {
             runtime,
             AssignmentCache.none(),
             new StatusOutbox(() -> {}),
-            new Agent.ExecutionContext(clock, (_, _) -> {}, threads),
+            new ExecutionContext(clock, (_, _) -> {}, threads),
             LeaseManager.withoutWatchdog(clock::millis),
             new FakeDataPlane())) {
       agent.onRequestedPulls(new RequestedPulls(List.of(template), List.of()));

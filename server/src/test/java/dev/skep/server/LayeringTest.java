@@ -33,8 +33,10 @@ import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.PendingTunnel;
-import dev.skep.server.ops.Authorizer;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.access.AuditNotes;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.ChangeRequest;
 import dev.skep.store.atomix.AtomixStore;
 import java.util.List;
 import java.util.Locale;
@@ -545,6 +547,23 @@ class LayeringTest {
     }
 
     @Test
+    void onlyUseCasesUseTheAuthorizerToReachTheCluster() {
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.skep.server.ops..")
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "is a member of Authorizer other than require",
+                  access ->
+                      access.getTargetOwner().isEquivalentTo(Authorizer.class)
+                          && !access.getName().equals("require")))
+          .orShould()
+          .dependOnClassesThat(belongToAnyOf(ChangeRequest.class, AuditNotes.class))
+          .check(server);
+    }
+
+    @Test
     void useCasesCannotBypassTheAuthorizer() {
       noFields()
           .that()
@@ -575,6 +594,16 @@ class LayeringTest {
   class AgentLayers {
     private final JavaClasses agent = skep.that(resideInAPackage("dev.skep.agent.."));
 
+    /** The agent and the components that it drives. */
+    private static final String[] CORE = {
+      "dev.skep.agent",
+      "dev.skep.agent.disk",
+      "dev.skep.agent.floating",
+      "dev.skep.agent.images",
+      "dev.skep.agent.lifecycle",
+      "dev.skep.agent.timing"
+    };
+
     @Test
     void onlyDockerPackageDependsOnDockerJava() {
       noClasses()
@@ -593,10 +622,13 @@ class LayeringTest {
           .resideInAPackage("dev.skep.agent.task")
           .should()
           .dependOnClassesThat()
+          .resideInAnyPackage(CORE)
+          .orShould()
+          .dependOnClassesThat()
           .resideInAnyPackage(
-              "dev.skep.agent",
               "dev.skep.agent.runtime",
-              "dev.skep.agent.docker",
+              "dev.skep.agent.docker..",
+              "dev.skep.agent.files",
               "java.util.concurrent..")
           .orShould()
           .dependOnClassesThat()
@@ -609,10 +641,10 @@ class LayeringTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.skep.agent.runtime", "dev.skep.agent.docker", "dev.skep.agent.files")
+              "dev.skep.agent.runtime", "dev.skep.agent.docker..", "dev.skep.agent.files")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.skep.agent")
+          .resideInAnyPackage(CORE)
           .check(agent);
     }
   }

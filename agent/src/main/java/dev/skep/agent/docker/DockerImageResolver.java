@@ -5,6 +5,7 @@ import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.github.dockerjava.api.command.InspectImageResponse;
+import dev.skep.agent.docker.host.HostRegistryCredentials;
 import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;

@@ -4,6 +4,7 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
 import com.github.dockerjava.api.model.Container;
+import dev.skep.agent.docker.host.DeletedFiles;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.agent.runtime.ImageStore.StoredImage;

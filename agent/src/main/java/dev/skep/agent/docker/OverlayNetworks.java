@@ -6,6 +6,7 @@ import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import com.github.dockerjava.api.command.CreateNetworkCmd;
 import com.github.dockerjava.api.model.EventType;
 import com.github.dockerjava.api.model.Network;
+import dev.skep.agent.docker.host.HostSubnets;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerRuntime.NetworkResult;
 import dev.skep.agent.runtime.RuntimeFailure;

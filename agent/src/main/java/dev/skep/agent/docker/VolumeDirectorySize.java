@@ -2,6 +2,7 @@ package dev.skep.agent.docker;
 
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
+import dev.skep.agent.docker.host.DirectorySize;
 import dev.skep.agent.runtime.NodeStorage.Size;
 import java.io.File;
 import java.nio.file.Path;

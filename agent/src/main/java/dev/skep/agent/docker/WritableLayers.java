@@ -3,6 +3,7 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.skep.agent.docker.host.DirectorySize;
 import dev.skep.agent.runtime.NodeStorage.Size;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.io.IOException;

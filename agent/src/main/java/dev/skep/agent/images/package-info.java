@@ -1,8 +1,8 @@
 /**
- * Selects the images to remove when the disk is nearly full.
+ * Requests pushed images from the leader, and removes unused images when the disk is nearly full.
  *
- * <p>Invariant: an image is removed only if skep pulled it, no container uses it, no service needs
- * it and no user has given it another tag.
+ * <p>Invariant: an image is removed for lack of space only if skep pulled it, no container uses it,
+ * no service needs it and no user has given it another tag.
  */
 @NullMarked
 package dev.skep.agent.images;

@@ -7,9 +7,10 @@ import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Tasks;
-import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.SimulatedDataPlane;
+import dev.skep.agent.timing.ExecutionContext;
+import dev.skep.agent.timing.Timers;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.testbed.Host;
@@ -102,7 +103,7 @@ final class EngineUnderTest implements AutoCloseable {
               runtime,
               cache,
               new StatusOutbox(() -> {}),
-              new Agent.ExecutionContext(
+              new ExecutionContext(
                   InstantSource.system(),
                   Timers.backedBy(scheduler, InstantSource.system()),
                   executor),

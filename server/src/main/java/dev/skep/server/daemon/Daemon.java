@@ -1,8 +1,8 @@
 package dev.skep.server.daemon;
 
-import dev.skep.agent.ImageSpace;
 import dev.skep.agent.data.DataConnection;
 import dev.skep.agent.data.DataTicket;
+import dev.skep.agent.disk.ImageSpace;
 import dev.skep.agent.docker.DockerImageArchiveStore;
 import dev.skep.agent.docker.DockerVolumeLocator;
 import dev.skep.agent.docker.TaskSocket;
@@ -44,12 +44,12 @@ import dev.skep.server.leader.volume.FencingTokens;
 import dev.skep.server.leader.volume.NodeCaptures;
 import dev.skep.server.leader.volume.RsyncStandbyCopies;
 import dev.skep.server.leader.volume.RsyncTransfer;
-import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.access.Principal;
 import dev.skep.server.ops.containers.HostTunnelTarget;
 import dev.skep.server.ops.daemons.NodeApiClient;
+import dev.skep.server.ops.git.ManifestSynchronizer;
 import dev.skep.server.ops.identity.SignInService;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.usage.NodeLoadSource;

@@ -2,11 +2,10 @@ package dev.skep.server.daemon;
 
 import dev.skep.agent.Agent;
 import dev.skep.agent.AssignmentCache;
-import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
-import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.floating.CheckState;
+import dev.skep.agent.floating.EngineProbe;
 import dev.skep.agent.floating.FloatingAddressAgent;
 import dev.skep.agent.floating.HookExecutor;
 import dev.skep.agent.floating.MoveHookManager;
@@ -24,6 +23,8 @@ import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
+import dev.skep.agent.timing.ExecutionContext;
+import dev.skep.agent.timing.Timers;
 import dev.skep.agent.usage.NodeUsage;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.agent.usage.UsageSource;
@@ -169,8 +170,8 @@ final class LocalAgent implements NodeAgent {
                     host, this::fetchImage, this::onImagePulled, this::isDiskFull, () -> httpProxy))
             .map(hookExecutor -> new MoveHookManager(hookExecutor, System::nanoTime));
     InstantSource clock = InstantSource.system();
-    Agent.ExecutionContext context =
-        new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor);
+    ExecutionContext context =
+        new ExecutionContext(clock, Timers.backedBy(timers, clock), executor);
     this.routedPorts =
         new RoutedPortMonitor(
             Path.of("/proc"),

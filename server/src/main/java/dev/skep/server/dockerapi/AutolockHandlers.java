@@ -5,7 +5,7 @@ import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
-import dev.skep.server.ops.AutolockOperations;
+import dev.skep.server.ops.membership.AutolockOperations;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 package dev.skep.server.dockerapi;
 
 import dev.skep.api.util.Futures;
-import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.access.OperationException;
 
 /** Maps all failures to the status codes and messages that the Docker Engine returns for them. */
 final class DockerErrors {

@@ -16,7 +16,7 @@ import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.ServiceOperations;
+import dev.skep.server.ops.stacks.ServiceOperations;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.RoutingContext;

@@ -10,7 +10,7 @@ import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ManifestProblem;
-import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.access.OperationException;
 import dev.skep.server.ops.view.ObjectViews;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.httpclient.BufferedResponse;
-import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.access.OperationException;
 import io.vertx.core.http.HttpMethod;
 import java.time.Instant;
 import java.time.InstantSource;

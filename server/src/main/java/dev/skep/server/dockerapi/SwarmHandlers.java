@@ -12,7 +12,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.CaView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
-import dev.skep.server.ops.SwarmOperations;
+import dev.skep.server.ops.membership.SwarmOperations;
 import dev.skep.server.ops.view.ObjectViews;
 import java.time.Duration;
 import java.util.HashMap;

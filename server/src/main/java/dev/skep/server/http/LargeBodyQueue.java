@@ -2,7 +2,7 @@ package dev.skep.server.http;
 
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.util.SerialQueue;
-import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.access.Principal;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;

@@ -2,8 +2,8 @@ package dev.skep.server.http;
 
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.server.audit.AuditRules;
-import dev.skep.server.ops.OperationException;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.access.OperationException;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.UnaryOperator;

@@ -10,7 +10,7 @@ import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
 import dev.skep.server.leader.identity.ProviderException;
-import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.access.OperationException;
 import dev.skep.server.ops.identity.SignInService;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;

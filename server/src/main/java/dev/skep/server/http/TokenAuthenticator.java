@@ -22,7 +22,7 @@ import dev.skep.server.cluster.pki.UserCredential.Valid;
 import dev.skep.server.cluster.pki.UserCredential.Verdict;
 import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
-import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.access.OperationException;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;

@@ -14,6 +14,8 @@ import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.tunnel.PendingTunnel;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.Permission;
 import dev.skep.server.ops.containers.EngineExecClient;
 import dev.skep.server.ops.containers.TaskContainer;
 import dev.skep.server.ops.containers.TerminalHangup;

@@ -10,6 +10,8 @@ import dev.skep.api.wire.rest.NotificationTestView;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.webhook.NotificationTester;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.Permission;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -6,6 +6,8 @@ import dev.skep.api.store.StoreException;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.Permission;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.LocalLogs;
 import dev.skep.server.ops.watch.ObjectFeed;

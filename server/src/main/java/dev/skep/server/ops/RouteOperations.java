@@ -21,6 +21,8 @@ import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RouteHealth;
 import dev.skep.controllers.placement.AddressHandover;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.Permission;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
 import java.util.HashMap;

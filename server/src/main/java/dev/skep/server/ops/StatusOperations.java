@@ -14,6 +14,8 @@ import dev.skep.api.wire.rest.StatusView.Problem;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.alert.ProblemSource;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.Permission;
 import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;

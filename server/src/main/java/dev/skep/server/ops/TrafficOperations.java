@@ -5,6 +5,8 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.RouteView;
+import dev.skep.server.ops.access.Authorizer;
+import dev.skep.server.ops.access.Permission;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ErrorResponse;
-import dev.skep.server.ops.OperationException;
+import dev.skep.server.ops.access.OperationException;
 
 /** Maps failures to the status codes and error codes of the native API. */
 final class ApiErrors {

@@ -14,7 +14,7 @@ import dev.skep.server.leader.image.LayerTransfers;
 import dev.skep.server.leader.image.LayerTransfers.Load;
 import dev.skep.server.leader.image.LayerTransfers.Receive;
 import dev.skep.server.leader.image.LayerTransfers.Send;
-import dev.skep.server.ops.ImageOperations.LocalCall;
+import dev.skep.server.ops.images.ImageOperations.LocalCall;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
 import io.netty.handler.codec.http.HttpResponseStatus;

@@ -20,7 +20,7 @@ import dev.skep.api.wire.rest.UnlockKeyView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.ops.AutolockOperations;
+import dev.skep.server.ops.membership.AutolockOperations;
 import dev.skep.server.ops.view.CaViews;
 import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;

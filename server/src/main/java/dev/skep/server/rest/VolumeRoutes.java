@@ -6,7 +6,7 @@ import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.api.wire.rest.FailoverView;
 import dev.skep.api.wire.rest.VolumeView;
-import dev.skep.server.ops.VolumeOperations;
+import dev.skep.server.ops.volumes.VolumeOperations;
 import dev.skep.server.rest.ApiRoute.Command;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

@@ -19,7 +19,7 @@ import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.Operations;
-import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.access.Principal;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.prometheus.MetricsHandler;

@@ -20,7 +20,7 @@ import dev.skep.server.RawHttp.Response;
 import dev.skep.server.audit.AuditQuery;
 import dev.skep.server.audit.InMemoryAuditLog;
 import dev.skep.server.cluster.membership.LifecycleException;
-import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.access.Principal;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -29,7 +29,7 @@ import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.leader.webhook.NotificationTask;
-import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.access.Principal;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -15,7 +15,7 @@ import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.tag.ImageUpdateTask;
 import dev.skep.server.leader.tag.TagChecker;
-import dev.skep.server.ops.ManifestSynchronizer;
+import dev.skep.server.ops.git.ManifestSynchronizer;
 import dev.skep.server.ops.images.DigestResolver;
 import dev.skep.server.ops.images.FakeImageResolver;
 import dev.skep.server.rest.CliFixture.CliResult;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.agent.disk;
+
+import org.jspecify.annotations.NullMarked;

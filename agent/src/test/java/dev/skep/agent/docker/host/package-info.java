@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.agent.docker.host;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.agent.floating;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.agent.images;
+
+import org.jspecify.annotations.NullMarked;

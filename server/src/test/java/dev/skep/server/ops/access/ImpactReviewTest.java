@@ -1,0 +1,54 @@
+package dev.skep.server.ops.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.api.model.LocalBuild;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LogEntry;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.Transaction;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ImpactReviewTest {
+  private static final ClusterState TWO_NODES =
+      ClusterState.EMPTY
+          .apply(
+              new LogEntry(
+                  Transaction.of(
+                      Samples.id("nodes"),
+                      List.of(
+                          new Mutation.Put(Samples.node("a")),
+                          new Mutation.Put(Samples.node("b")))),
+                  Instant.EPOCH))
+          .state();
+
+  private static List<String> warningsForLocalBuild(ServiceSpec spec) {
+    LocalBuild build = new LocalBuild(spec.task().container().image(), "sha256:1", true);
+    ServiceSpec local =
+        spec.withTask(spec.task().withContainer(spec.task().container().withLocalBuild(build)));
+    Transaction create = Transaction.of(Samples.id("create"), Samples.create(local));
+    AdmittedRequest admitted =
+        ImpactReview.withEligibilityCheck((_, _) -> new AdmittedRequest(create, List.of()))
+            .evaluate(TWO_NODES, new Request(create.id(), Instant.EPOCH, "test"));
+    return ImpactReview.warnings(admitted, false);
+  }
+
+  @Test
+  void localBuildGetsAWarningOnlyIfSeveralNodesCanRunIt() {
+    ServiceSpec web = Samples.spec("web", 1);
+
+    assertThat(warningsForLocalBuild(web))
+        .singleElement()
+        .asString()
+        .contains("is not copied to other nodes");
+    assertThat(warningsForLocalBuild(SpecModifier.constraints("node.hostname==a").apply(web)))
+        .isEmpty();
+  }
+}

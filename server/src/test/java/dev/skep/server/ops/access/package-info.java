@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.ops.access;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.ops.network;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.skep.server.ops;
-
-import org.jspecify.annotations.NullMarked;
