@@ -134,8 +134,8 @@ lint-javascript: ### Run ESLint on the dashboard and its tests
 lint-workflows: ### Check the GitHub workflows (needs actionlint)
 	actionlint .github/workflows/*.yml examples/*/.github/workflows/*.yml
 
-packages: dist ### Build the deb, the tarball, an SBOM, and checksums for this machine's architecture in target/release
-	@$(MAVEN) -q cyclonedx:makeAggregateBom && packaging/package
+packages: dist ### Build the release files for this machine's architecture in target/release, and an apt repository in target/apt (SIGNING_KEY=FILE)
+	@$(MAVEN) -q cyclonedx:makeAggregateBom && packaging/package && packaging/repository target/apt target/release/*.deb
 
 demo-down: ### Stop the demo cluster and remove its files
 	@$(JDK) && if [ -d testing/testbed/target/classes ]; then $(DEMO) down; fi

@@ -5,7 +5,7 @@ SOAK_store = kill power damage damage-stale
 SOAK_simulation = simulation simulation-features mutations fuzz
 SOAK_hosts = $(addprefix share-,$(shell seq 15)) core engine-installed engine-newest pressure compose transcripts keycloak ipvs
 SOAK_data = moves failovers-ext4 failovers-xfs replication chaos endurance
-SOAK_release = package install guest
+SOAK_release = package install apt guest
 
 # The selected parts, as GROUP/PART.
 SOAK_PARTS = $(foreach group,$(or $(GROUP),$(SOAK_GROUPS)),$(addprefix $(group)/, \
@@ -90,6 +90,10 @@ soak-package: require-root packages ### Run the deb on old processors, and insta
 
 soak-install: require-root packages ### Create, upgrade, reboot, and shrink a cluster over SSH, and run the tutorial on it
 	@$(SELECT) --tests=ClusterLifecycleIT,ClusterMaintenanceIT,ClusterTutorialIT,NodeRebootIT --jvms=1
+
+soak-apt: require-root packages ### Install from the apt repository on Debian 12 and 13, and upgrade three managers of the previous release together
+	@testing/package/previous > /dev/null
+	@$(SELECT) --tests=AptRepositoryIT
 
 soak-guest: require-root packages ### Install the deb in a virtual machine with Debian's kernel, join it to a cluster, and reboot it
 	@$(SELECT) --tests=GuestHostIT '-Dskep.dist=$(abspath target/dist/skep)'

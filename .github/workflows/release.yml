@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
-      - run: sudo apt-get update && sudo apt-get install -y debhelper debian-archive-keyring debootstrap lintian qemu-user
+      - run: sudo apt-get update && sudo apt-get install -y apt-utils debhelper debian-archive-keyring debootstrap lintian qemu-user
       - run: make packages
       - name: Check that the tag matches the version
         if: github.ref_type == 'tag'

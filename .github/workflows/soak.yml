@@ -27,11 +27,13 @@ jobs:
       matrix:
         target: ${{ fromJSON(needs.parts.outputs.targets) }}
     steps:
+      # Some tests build the previous release.
       - uses: actions/checkout@v5
+        with: {fetch-depth: 0}
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update && sudo apt-get install -y debhelper debian-archive-keyring debootstrap lintian qemu-user
+      - run: sudo apt-get update && sudo apt-get install -y apt-utils debhelper debian-archive-keyring debootstrap lintian qemu-user
       - run: sudo env "JAVA_HOME=$JAVA_HOME" "PATH=$PATH" make "$TARGET"
         env:
           TARGET: ${{ matrix.target }}

@@ -24,6 +24,7 @@ class RotationTest {
   /** The classes that run only in a soak part, because they take five minutes or more. */
   private static final Set<String> LONG =
       Set.of(
+          "AptRepositoryIT",
           "ClusterLifecycleIT",
           "ClusterMaintenanceIT",
           "ClusterTutorialIT",

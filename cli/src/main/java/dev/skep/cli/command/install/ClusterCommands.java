@@ -19,6 +19,7 @@ public final class ClusterCommands extends CommandGroup {
     commands.put("upgrade", ClusterUpgradeCommand::new);
     commands.put("finalize", Finalize::new);
     commands.put("maintain", ClusterMaintainCommand::new);
+    commands.put("await-restart", AwaitRestartCommand::new);
     BackupCommands.addClusterCommands(commands);
     commands.put("destroy", ClusterDestroyCommand::new);
   }

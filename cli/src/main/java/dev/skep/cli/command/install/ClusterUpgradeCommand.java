@@ -70,7 +70,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
       Map<NodeView, RemoteHost> plan = plan(nodes, hosts, files.version());
       MaintenanceAction action =
           new MaintenanceAction(
-              drain ? "upgrade to " + files.version() : "upgrade",
+              drain ? "upgrade to " + files.version() : MaintenanceAction.UPGRADE,
               Optional.of(
                   (node, host) -> upgrade(node, host, files.archiveFor(host.facts()), unlockKey)),
               false,

@@ -18,6 +18,9 @@ record MaintenanceAction(
     Optional<BiConsumer<NodeView, RemoteHost>> change,
     boolean reboot,
     boolean repeat) {
+  /** The name of an upgrade without a drain. */
+  static final String UPGRADE = "upgrade";
+
   private static final int DIGEST_LENGTH = 8;
 
   /** Identifies the action without revealing its name, which can be a command with a secret. */

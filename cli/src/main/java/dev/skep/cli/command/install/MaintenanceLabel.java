@@ -30,6 +30,8 @@ record MaintenanceLabel(
 
   /** The last step that was reached. */
   enum Stage {
+    /** A release is installed, and the restart waits. This stage does not hold the lock. */
+    PENDING,
     /** The node is being drained, or the command is running. */
     STARTED,
     /** The command has succeeded. The reboot and the health checks remain. */
@@ -59,7 +61,7 @@ record MaintenanceLabel(
 
   /** Returns the label of a node whose maintenance has begun but has not ended. */
   static Optional<MaintenanceLabel> unfinished(NodeView node) {
-    return of(node).filter(label -> label.stage != Stage.FINISHED);
+    return of(node).filter(label -> label.stage == Stage.STARTED || label.stage == Stage.CHANGED);
   }
 
   /** Returns whether a recent run with the given action has reached exactly the given stage. */

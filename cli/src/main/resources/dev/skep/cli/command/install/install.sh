@@ -277,6 +277,8 @@ install_tarball() {
   rm -rf /opt/skep.previous
 }
 
+file_id() { stat -L -c %d:%i "$1" 2> /dev/null || echo "no $1"; }
+
 install_archive() { # Installs the deb or tarball at the absolute path $1, and waits until skepd accepts requests.
   # An upgrade can need a program that the previous release did not.
   install_programs
@@ -285,11 +287,12 @@ install_archive() { # Installs the deb or tarball at the absolute path $1, and w
     *) install_tarball "$1" ;;
   esac
   quietly systemctl enable skepd
-  # The old daemon still runs after a tarball, or if a policy-rc.d script has prevented the package from restarting it.
-  case $(readlink "/proc/$(systemctl show --value -p MainPID skepd)/exe" || true) in
-    *'(deleted)') start_service restart skepd ;;
-    *) start_service start skepd ;;
-  esac
+  # The old daemon still runs, unless an earlier deb has restarted it.
+  if [ "$(file_id "/proc/$(systemctl show --value -p MainPID skepd)/exe")" = "$(file_id "$(skep_home)/runtime/bin/java")" ]; then
+    start_service start skepd
+  else
+    start_service restart skepd
+  fi
   require_working_cli "$(skep_home)"
 }
 

@@ -31,6 +31,10 @@ final class InstallFixtures {
 
   /** Returns a node whose status is worker, leader, reachable or unreachable. */
   static NodeView node(String name, String status, String version) {
+    return node(name, status, version, Map.of());
+  }
+
+  static NodeView node(String name, String status, String version, Map<String, String> labels) {
     boolean worker = status.equals("worker");
     boolean leader = status.equals("leader");
     Map<String, Object> fields =
@@ -48,6 +52,7 @@ final class InstallFixtures {
                 "192.168.7.1",
                 "host",
                 Map.of("skepVersion", version)));
+    fields.put("labels", labels);
     if (!worker) {
       fields.put(
           "manager", Map.of("leader", leader, "reachability", leader ? "reachable" : status));

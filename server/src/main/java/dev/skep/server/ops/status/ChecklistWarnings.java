@@ -50,6 +50,7 @@ final class ChecklistWarnings {
     return Stream.of(
             managerCount(state),
             unfinishedMaintenance(state),
+            pendingRestarts(state),
             unsavedVolumes(state, scheduled),
             unsavedSecrets(state, scheduled),
             untestedBackups(state),
@@ -113,6 +114,32 @@ final class ChecklistWarnings {
                 ("node %s is drained for maintenance; if 'skep cluster maintain' or 'skep cluster"
                         + " upgrade --drain' has stopped, run the same command again")
                     .formatted(name)));
+  }
+
+  /** The package of a manager sets this stage, which only its host can end. */
+  private static Stream<Warning> pendingRestarts(ClusterState state) {
+    List<String> names =
+        state
+            .nodes()
+            .filter(node ->
+                node.meta()
+                    .labels()
+                    .getOrDefault(Node.MAINTENANCE_LABEL, "")
+                    .startsWith("pending,"))
+            .map(node -> node.meta().name())
+            .sorted()
+            .toList();
+    String remedy =
+        state.cluster().filter(cluster -> cluster.unlockKey() != null).isPresent()
+            ? "with autolock, run 'systemctl restart skepd' and 'skep swarm unlock' on one host at a time"
+            : "'journalctl -u skepd-upgrade' on a host shows what it waits for";
+    return names.isEmpty()
+        ? Stream.empty()
+        : Stream.of(
+            Warning.of(
+                WarningReason.RESTART_PENDING,
+                "a new version of skep is installed on %s, but skepd has not restarted; %s"
+                    .formatted(String.join(", ", names), remedy)));
   }
 
   /** A standby copy does not count, because it cannot undo a mistake. */

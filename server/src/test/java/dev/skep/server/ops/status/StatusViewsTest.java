@@ -332,6 +332,15 @@ class StatusViewsTest {
     assertThat(warnings()).singleElement().asString().startsWith("MaintenanceUnfinished: node c");
   }
 
+  @Test
+  void warnsAboutAManagerThatWaitsForItsRestart() {
+    Node node = Samples.node("c");
+    Map<String, String> labels = Map.of(Node.MAINTENANCE_LABEL, "pending,");
+    put("upgrade", node.withMeta(node.meta().withLabels(labels)));
+
+    assertThat(warnings()).singleElement().asString().startsWith("RestartPending: a new version");
+  }
+
   private void demote(String name) {
     Node worker = Samples.node(name).withRole(Node.Role.WORKER).withManager(null);
     commit("demote " + name, List.of(new Mutation.Put(worker)));

@@ -18,11 +18,13 @@ import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Debian hosts that have only systemd, sshd and a Docker Engine, and a laptop with the CLI. Each is
@@ -37,6 +39,9 @@ final class SshTestBed implements AutoCloseable {
   static final String CREATE =
       "skep cluster create --name prod --release release ann@node-1 ann@node-2 ann@node-3";
 
+  static final String DEBIAN_12 = "bookworm";
+  static final String DEBIAN_13 = "trixie";
+
   static final Path SCRIPTS = Repository.resolve("testing/package");
   static final Path RELEASE =
       Repository.resolve(System.getProperty("skep.release", "target/release"));
@@ -44,12 +49,21 @@ final class SshTestBed implements AutoCloseable {
 
   private final TestBed bed;
   private final Path shared;
-  private final String image;
+  private final List<String> images;
 
   /** Starts the hosts node-1 to node-N, followed by the laptop. */
   SshTestBed(Path directory, int servers) {
+    this(directory, Collections.nCopies(servers, DEBIAN_12));
+  }
+
+  /** Starts one host for each release of Debian, followed by the laptop. */
+  SshTestBed(Path directory, List<String> releases) {
+    int servers = releases.size();
     assertThat(RELEASE.resolve("SHA256SUMS")).as("the output of 'make packages'").exists();
-    image = Command.of(SCRIPTS.resolve("image").toString()).run(TIMEOUT).text();
+    images =
+        Stream.concat(releases.stream(), Stream.of(DEBIAN_12))
+            .map(name -> Command.of(SCRIPTS.resolve("image").toString(), name).run(TIMEOUT).text())
+            .toList();
     shared = directory.resolve("shared");
     local("mkdir -p \"$0\"; cp -r \"$1\" \"$0/release\"", RELEASE.toString());
     bed =
@@ -83,7 +97,7 @@ final class SshTestBed implements AutoCloseable {
             ProcessSpec.of(
                 CONTAINER,
                 SCRIPTS.resolve(CONTAINER).toString(),
-                image,
+                images.get(bed.hosts().stream().map(Host::name).toList().indexOf(host.name())),
                 work.toString(),
                 shared.toString()));
     Wait.until(TIMEOUT, () -> work.resolve("init").toFile().length() > 0 || !process.isAlive());
@@ -227,7 +241,7 @@ final class SshTestBed implements AutoCloseable {
   }
 
   /** Runs a script on this machine. {@code $0} is the directory that the hosts see as /test. */
-  private void local(String script, String... arguments) {
+  void local(String script, String... arguments) {
     Command.of(List.of("bash", "-ec", script, shared.toString()), arguments).run(TIMEOUT).orThrow();
   }
 

@@ -1,0 +1,91 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.cli.command.install.MaintenanceLabel.Stage;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides when a manager restarts after its host has installed a release, without a central
+ * command. It takes the lock of {@link NodeMaintenance}, so it also works with managers of an
+ * earlier release, and never overlaps {@code skep cluster maintain}.
+ *
+ * @param self the manager that wants to restart
+ * @param nodes all nodes, as confirmed by the leader
+ */
+record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
+  private static final String OPERATOR_PREFIX = "skepd-upgrade@";
+
+  /**
+   * The next step of a manager.
+   *
+   * @param stage the stage to store in its label, or empty to leave the label as it is
+   * @param blocker why it must not restart yet, or empty if it may
+   */
+  record Step(Optional<Stage> stage, Optional<String> blocker) {}
+
+  Step next() {
+    Optional<String> quorum = UpgradeRules.quorumProblem(self.id(), nodes);
+    List<NodeView> busy = nodes.stream().filter(this::isBusy).toList();
+    Optional<String> blocker = quorum.or(() -> busy.stream().findFirst().map(this::describe));
+    boolean holds = ownLabel().filter(label -> label.stage() == Stage.STARTED).isPresent();
+    if (blocker.isEmpty()) {
+      // Only a read after the write shows that no other manager has written its label too.
+      return holds
+          ? new Step(Optional.empty(), Optional.empty())
+          : new Step(Optional.of(Stage.STARTED), Optional.of("taking the lock"));
+    }
+    // Of the managers that have started together, the one with the lowest ID keeps its label.
+    boolean wins =
+        quorum.isEmpty()
+            && busy.stream().allMatch(it -> isRestarting(it) && it.id().compareTo(self.id()) > 0);
+    return holds && wins ? new Step(Optional.empty(), blocker) : postpone(blocker.get());
+  }
+
+  /** Returns the step that releases the lock, and records that the restart is pending. */
+  Step postpone(String reason) {
+    boolean recorded = ownLabel().filter(label -> label.stage() == Stage.PENDING).isPresent();
+    return new Step(
+        Optional.of(Stage.PENDING).filter(_ -> !recorded && !isBusy(self)), Optional.of(reason));
+  }
+
+  /** Returns the label that this manager has written, or empty if it has none. */
+  Optional<MaintenanceLabel> ownLabel() {
+    return MaintenanceLabel.of(self).filter(label -> label.operator().equals(operator(self)));
+  }
+
+  MaintenanceLabel label(Stage stage) {
+    MaintenanceAction action =
+        new MaintenanceAction(MaintenanceAction.UPGRADE, Optional.empty(), false, false);
+    return new MaintenanceLabel(stage, now, operator(self), action.digest(), "", "");
+  }
+
+  /** A finished node keeps its label while the command continues with the other nodes. */
+  private boolean isBusy(NodeView node) {
+    return MaintenanceLabel.of(node)
+        .filter(label -> !label.operator().equals(operator(self)))
+        .filter(label ->
+            switch (label.stage()) {
+              case PENDING -> false;
+              case STARTED, CHANGED -> true;
+              case FINISHED -> label.hasReached(Stage.FINISHED, label.action(), now);
+            })
+        .isPresent();
+  }
+
+  private static boolean isRestarting(NodeView node) {
+    return MaintenanceLabel.of(node).filter(it -> it.operator().equals(operator(node))).isPresent();
+  }
+
+  private String describe(NodeView node) {
+    return isRestarting(node)
+        ? "manager " + node.hostname() + " is restarting"
+        : "%s has not finished maintaining the cluster"
+            .formatted(MaintenanceLabel.of(node).orElseThrow().operator());
+  }
+
+  private static String operator(NodeView node) {
+    return OPERATOR_PREFIX + node.id();
+  }
+}
