@@ -5,7 +5,7 @@ SOAK_store = kill power damage damage-stale
 SOAK_simulation = simulation simulation-features mutations fuzz
 SOAK_hosts = $(addprefix share-,$(shell seq 15)) core engine-installed engine-newest pressure compose transcripts keycloak ipvs
 SOAK_data = moves failovers-ext4 failovers-xfs replication chaos endurance
-SOAK_release = package install apt guest
+SOAK_release = package install apt upgrade guest
 
 # The selected parts, as GROUP/PART.
 SOAK_PARTS = $(foreach group,$(or $(GROUP),$(SOAK_GROUPS)),$(addprefix $(group)/, \
@@ -94,6 +94,9 @@ soak-install: require-root packages ### Create, upgrade, reboot, and shrink a cl
 soak-apt: require-root packages ### Install from the apt repository on Debian 12 and 13, and upgrade three managers of the previous release together
 	@testing/package/previous > /dev/null
 	@$(SELECT) --tests=AptRepositoryIT
+
+soak-upgrade: ### Upgrade a cluster of the previous release under the workload of the chaos test
+	@$(MAKE) chaos SEED=upgrade MINUTES=0
 
 soak-guest: require-root packages ### Install the deb in a virtual machine with Debian's kernel, join it to a cluster, and reboot it
 	@$(SELECT) --tests=GuestHostIT '-Dskep.dist=$(abspath target/dist/skep)'

@@ -105,11 +105,12 @@ class AptRepositoryIT {
   void managersOfThePreviousReleaseRestartOneAtATime() {
     hosts.ann(SshTestBed.CREATE.replace("--release release", "--release /test/previous")).orThrow();
     assertThat(hosts.deployApplication()).isEqualTo("hello");
+    // On a busy machine, a restart can outlast the default lease.
     hosts
         .ann(
             """
             echo 'services: {db: {image: "busybox:1.37-musl", command: sleep 1d,
-              x-skep: {singleton: true}}}' > db.yml
+              x-skep: {singleton: true, singleton_lease: 1m}}}' > db.yml
             skep apply -f db.yml -s db --wait
             """)
         .orThrow();

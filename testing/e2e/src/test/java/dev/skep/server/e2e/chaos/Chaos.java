@@ -67,7 +67,7 @@ public final class Chaos {
   /**
    * Runs the test.
    *
-   * @param arguments the directory of the distribution, the seed or {@link ScriptedRound#NAME}, the
+   * @param arguments the directory of the distribution, the seed, {@link ScriptedRound#NAME} or {@link Upgrade#NAME}, the
    *     minutes after which no further round starts, the directory for cached packages and for the
    *     report, and optionally the faults to {@linkplain Schedule#favoring favor}
    */
@@ -76,15 +76,16 @@ public final class Chaos {
     if (arguments.length < 4
         || arguments.length > 5
         || !String.join(" ", arguments[1], arguments[2], favored)
-            .matches("\\d{1,18} \\d{1,5} .*|" + ScriptedRound.NAME + " 0 ")) {
+            .matches("\\d{1,18} \\d{1,5} .*|(%s|%s) 0 ".formatted(ScriptedRound.NAME, Upgrade.NAME))) {
       System.err.println(
           "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY [FAVOR]; SEED and MINUTES are whole numbers,"
-              + " or 'scripted 0' without FAVOR");
+              + " or 'scripted 0' or 'upgrade 0' without FAVOR");
       System.exit(2);
     }
     String seed = arguments[1];
+    boolean upgrade = seed.equals(Upgrade.NAME);
     Optional<Schedule> schedule =
-        seed.equals(ScriptedRound.NAME)
+        upgrade || seed.equals(ScriptedRound.NAME)
             ? Optional.empty()
             : Optional.of(Schedule.favoring(Long.parseLong(seed), favored));
     Prerequisites.requireRoot("the chaos test");
@@ -103,6 +104,7 @@ public final class Chaos {
 
     List<Violation> violations = new ArrayList<>();
     Path directory = Files.createTempDirectory("chaos");
+    Path initial = upgrade ? Upgrade.extractPreviousRelease(directory) : distribution;
     TestBed bed =
         TestBed.builder(directory.resolve("bed"))
             .hosts(ChaosCluster.HOSTS)
@@ -111,10 +113,16 @@ public final class Chaos {
             .disks(ChaosCluster.DISK_MEBIBYTES)
             .liveRestore(false)
             .start();
-    try (ChaosCluster cluster = new ChaosCluster(bed, distribution, recorder);
+    try (ChaosCluster cluster = new ChaosCluster(bed, initial, recorder);
         Workload workload = new Workload(cluster, recorder)) {
       try {
-        new Chaos(workload).run(schedule, Duration.ofMinutes(minutes), target.resolve("packages"));
+        Chaos chaos = new Chaos(workload);
+        chaos.deploy(target.resolve("packages"));
+        if (upgrade) {
+          new Upgrade(workload, initial, distribution).run();
+        } else {
+          chaos.run(schedule, Duration.ofMinutes(minutes));
+        }
       } catch (RuntimeException | AssertionError e) {
         violations.add(
             new Violation(
@@ -129,7 +137,7 @@ public final class Chaos {
 
     History history = recorder.history();
     violations.addAll(Check.runAll(history));
-    if (schedule.isEmpty()) {
+    if (seed.equals(ScriptedRound.NAME)) {
       violations.addAll(ScriptedRound.missedSituations(history));
     }
     String timeline = Timeline.format(history, violations);
@@ -165,24 +173,29 @@ public final class Chaos {
     System.exit(violations.isEmpty() ? 0 : 1);
   }
 
-  /** Runs the rounds of a schedule, or the scripted round if there is none. */
-  private void run(Optional<Schedule> schedule, Duration duration, Path packages) {
+  private void deploy(Path packages) {
     CompletableFuture<Void> images =
         CompletableFuture.runAsync(() -> workload.publishImages(packages));
     cluster.form();
     images.join();
     recorder.note("deploying the workload");
     workload.deploy();
+  }
+
+  /** Runs the rounds of a schedule, or the scripted round if there is none. */
+  private void run(Optional<Schedule> schedule, Duration duration) {
+    workload.deployNewFeatures().orThrow();
     if (schedule.isPresent()) {
       workload.deployMembers();
       workload.deployFollower();
       workload.addIdentityProvider();
     }
-    try (Clients _ = new Clients(cluster, recorder, workload.orders());
+    try (Clients clients = new Clients(cluster, recorder, workload.orders());
         Footprints _ =
             schedule.filter(Schedule::isSteady).isPresent()
                 ? new Footprints(cluster, recorder)
                 : null) {
+      clients.useFloatingAddress(workload.orders());
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
       recorder.disturb(Workload.FIRST_BACKUP, workload::startBackups);
       await("the first POST request", workload.orders()::hasResponses);

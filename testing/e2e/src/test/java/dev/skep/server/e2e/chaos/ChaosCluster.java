@@ -66,14 +66,17 @@ final class ChaosCluster implements AutoCloseable {
   private static final int BULK_BYTES = 200_000;
 
   private final TestBed bed;
-  private final Path distribution;
   private final Recorder recorder;
   private final Path tools;
   private final Map<String, String> systemd;
+  private final Map<Host, Path> installed = new ConcurrentHashMap<>();
   private final Map<String, Lock> locks = new ConcurrentHashMap<>();
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final HttpClientAgent api =
       vertx.createHttpClient(new HttpClientOptions().setKeepAlive(false));
+
+  /** The distribution of the CLI, and of each host when its daemon first starts. */
+  private volatile Path distribution;
 
   /** Takes over a test bed on which no daemon runs yet. */
   ChaosCluster(TestBed bed, Path distribution, Recorder recorder) {
@@ -180,7 +183,7 @@ final class ChaosCluster implements AutoCloseable {
   void startDaemon(Host host) {
     List<String> command =
         List.of(
-            distribution.resolve("bin/skepd").toString(),
+            installed.computeIfAbsent(host, _ -> distribution).resolve("bin/skepd").toString(),
             "--data-dir=" + host.disk().resolve("skep"),
             "--socket=" + RealCluster.socket(host),
             "--engine=unix://" + host.dockerSocket());
@@ -188,6 +191,17 @@ final class ChaosCluster implements AutoCloseable {
         host.start(new ProcessSpec("skepd", command, systemd, Path.of("skepd.log")));
     await("skepd on " + host, () -> !daemon.isAlive() || get(host, "/info").isPresent());
     requireDaemon(host);
+  }
+
+  /** Restarts a host's daemon from another distribution, as {@code systemctl restart} does. */
+  void install(Host host, Path release) {
+    SimulatedSystemd.stopDaemon(host, "restart");
+    installed.put(host, release);
+    startDaemon(host);
+  }
+
+  void installCli(Path release) {
+    distribution = release;
   }
 
   /** Fails the run if the host's daemon has exited, which no fault may cause indirectly. */

@@ -32,6 +32,7 @@ interface Check {
           new TokenExchangeCheck(),
           new LeftoverCheck(),
           new FootprintCheck(),
+          new RestartCheck(),
           new RecoveryCheck());
 
   /**

@@ -167,6 +167,17 @@ class ChecksTest {
     assertViolation("JournalCheck", "a/2", "diverged copy");
   }
 
+  @Test
+  void noRequestMayFailDuringAnUpgrade() {
+    events.add(new Disturbance(at(10), at(20), Upgrade.INSTALL + "this release on node-1"));
+    events.add(new Request(at(5), at(6), "web", Request.Outcome.FAILED, "503"));
+    events.add(new Request(at(11), at(12), "web", Request.Outcome.SUCCEEDED, ""));
+    assertThat(violations()).isEmpty();
+
+    events.add(new Request(at(9), at(13), "web", Request.Outcome.TIMED_OUT, "timed out"));
+    assertViolation("RestartCheck", "web failed during");
+  }
+
   private static JournalCopies.Copy copyOn(String node) {
     return new JournalCopies.Copy(node, "copy/entries", Set.of("a/1", "a/2"));
   }

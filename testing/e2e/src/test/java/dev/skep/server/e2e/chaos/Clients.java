@@ -35,8 +35,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Sends requests to every route and to the loopback port through every node, and samples the
- * status, the expiring stacks, and the standby on every manager. The routes also receive requests
- * through the floating address.
+ * status, the expiring stacks, and the standby on every manager.
  */
 final class Clients implements AutoCloseable {
   private static final Duration LEDGER_INTERVAL = Duration.ofSeconds(2);
@@ -78,6 +77,10 @@ final class Clients implements AutoCloseable {
       repeat(host, PAGE_INTERVAL, () -> probeFromPeer(host));
       repeat(host, PROBE_INTERVAL, () -> probeFromOutside(host));
     }
+  }
+
+  /** Also sends requests through the floating address, and samples its holders. */
+  void useFloatingAddress(Orders orders) {
     Host first = cluster.hosts().getFirst();
     startRouteClients(first, new Entry("floating-address", cluster.floatingAddress()), orders);
     repeat(first, STATUS_INTERVAL, this::sampleAddressHolders);

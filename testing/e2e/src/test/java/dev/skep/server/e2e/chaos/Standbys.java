@@ -65,6 +65,17 @@ final class Standbys {
     return List.copyOf(all);
   }
 
+  /** Cuts the power of the primary until the journal has failed over. */
+  static void failOver(Workload workload) {
+    Operation failover = operation("failover", each -> each.failOver(each::awaitPromotion));
+    Host primary = workload.journal().primary();
+    Step step = new Step(failover, Duration.ZERO, Duration.ZERO, Schedule.Target.DATABASE, 0);
+    failover.body().run(workload, primary, step);
+    if (!workload.journal().hasLeft(primary)) {
+      throw new AssertionError("the journal has not failed over from " + primary);
+    }
+  }
+
   /** Returns the operation that interrupts a round. */
   static Operation round(Interruption fault) {
     return operation("round with a " + fault.label(), each -> each.interruptRound(fault));

@@ -11,6 +11,7 @@ import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -192,6 +193,17 @@ final class Workload implements AutoCloseable {
             write(files.resolve("password"), "chaos").toString())
         .orThrow();
     cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
+  }
+
+  /** Applies the floating address and the alerts, which need this release's feature level. */
+  ExecResult deployNewFeatures() {
+    return cluster.operate("apply", "-f", render("new-features.yml").toString());
+  }
+
+  /** Suspends or resumes the scheduled runs of the backup, which stop the database. */
+  void suspendBackups(boolean suspend) {
+    Path file = write(files.resolve("backup.yml"), template("backup.yml") + "  suspend: " + suspend);
+    cluster.operateUntilAccepted("apply", "-f", file.toString());
   }
 
   /** Deploys the clustered service, and waits until its three members are ready. */
