@@ -65,7 +65,7 @@ public record ClusterCredential(String user, String secret) {
     return secrets.stream().distinct().sorted().map(secret -> new ClusterCredential(user, secret));
   }
 
-  /** Returns why an object cannot be deleted, or empty if it is no secret that a user needs. */
+  /** Returns why an object cannot be deleted, or empty unless it is a secret that is in use. */
   public static Optional<String> checkDeletion(Stream<Resource> users, Resource object) {
     return users
         .flatMap(ClusterCredential::of)

@@ -158,7 +158,7 @@ public final class SignInEndpoint {
       String message = provider.getMessage();
       switch (provider.type()) {
         case REJECTED, PENDING -> reject(request, 403, ErrorResponse.REJECTED, message);
-        // The client continues with another flow, so this is no failed sign-in.
+        // The client continues with another flow, so the sign-in has not failed.
         case UNSUPPORTED ->
             ConnectionGuard.reject(
                 request,

@@ -36,7 +36,7 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
           ? new Step(Optional.empty(), Optional.empty())
           : new Step(Optional.of(Stage.STARTED), Optional.of("taking the lock"));
     }
-    // Of the managers that have started together, the one with the lowest ID keeps its label.
+    // If several managers have started together, the one with the lowest ID keeps its label.
     boolean wins =
         quorum.isEmpty()
             && busy.stream().allMatch(it -> isRestarting(it) && it.id().compareTo(self.id()) > 0);

@@ -47,7 +47,8 @@ public final class SimulatedSystemd {
 
   /** Stops skepd for a job of systemd, which is {@code stop} or {@code restart}. */
   public static void stopDaemon(Host host, String job) {
-    host.exec("sh", "-c", "echo 1 skepd.service %s running >/run/%s".formatted(job, JOBS)).orThrow();
+    host.exec("sh", "-c", "echo 1 skepd.service %s running >/run/%s".formatted(job, JOBS))
+        .orThrow();
     HostProcess daemon = host.process("skepd").orElseThrow();
     daemon.terminate();
     daemon.waitFor(STOP_TIMEOUT);

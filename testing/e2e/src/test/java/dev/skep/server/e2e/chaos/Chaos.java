@@ -67,16 +67,18 @@ public final class Chaos {
   /**
    * Runs the test.
    *
-   * @param arguments the directory of the distribution, the seed, {@link ScriptedRound#NAME} or {@link Upgrade#NAME}, the
-   *     minutes after which no further round starts, the directory for cached packages and for the
-   *     report, and optionally the faults to {@linkplain Schedule#favoring favor}
+   * @param arguments the directory of the distribution, the seed, {@link ScriptedRound#NAME} or
+   *     {@link Upgrade#NAME}, the minutes after which no further round starts, the directory for
+   *     cached packages and for the report, and optionally the faults to {@linkplain
+   *     Schedule#favoring favor}
    */
   public static void main(String[] arguments) throws IOException {
     String favored = arguments.length == 5 ? arguments[4] : "";
     if (arguments.length < 4
         || arguments.length > 5
         || !String.join(" ", arguments[1], arguments[2], favored)
-            .matches("\\d{1,18} \\d{1,5} .*|(%s|%s) 0 ".formatted(ScriptedRound.NAME, Upgrade.NAME))) {
+            .matches(
+                "\\d{1,18} \\d{1,5} .*|(%s|%s) 0 ".formatted(ScriptedRound.NAME, Upgrade.NAME))) {
       System.err.println(
           "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY [FAVOR]; SEED and MINUTES are whole numbers,"
               + " or 'scripted 0' or 'upgrade 0' without FAVOR");

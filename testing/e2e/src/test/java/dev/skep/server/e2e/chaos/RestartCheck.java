@@ -13,7 +13,8 @@ final class RestartCheck implements Check {
         .flatMap(restart ->
             history.all(Request.class).stream()
                 .filter(request -> !request.succeeded())
-                .filter(it -> it.end().isAfter(restart.start()) && it.start().isBefore(restart.end()))
+                .filter(
+                    it -> it.end().isAfter(restart.start()) && it.start().isBefore(restart.end()))
                 .map(it ->
                     new Violation(
                         it.start(),

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.e2e.chaos.Event.Heartbeat;
 import dev.skep.server.e2e.chaos.Event.Write;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
-import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.process.ProcessSpec;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,13 +84,17 @@ final class Upgrade {
       List<Host> early =
           Stream.concat(
                   workload.journal().standby().stream(),
-                  cluster.managers().stream().filter(it -> !it.equals(leader) && !it.equals(primary)).limit(1))
+                  cluster.managers().stream()
+                      .filter(it -> !it.equals(leader) && !it.equals(primary))
+                      .limit(1))
               .distinct()
               .toList();
       early.forEach(host -> install(host, current));
       runMixed();
 
-      cluster.hosts().stream().filter(it -> !early.contains(it)).forEach(it -> install(it, current));
+      cluster.hosts().stream()
+          .filter(it -> !early.contains(it))
+          .forEach(it -> install(it, current));
       Host downgraded = cluster.leader();
       install(downgraded, previous);
       install(downgraded, current);
@@ -105,9 +109,7 @@ final class Upgrade {
 
   private void backUpState() {
     String recipient = cluster.skep("backup", "keygen", "--output", key).orThrow().text();
-    cluster
-        .operate("cluster", "backup", "--recipient", recipient, "--output", backup)
-        .orThrow();
+    cluster.operate("cluster", "backup", "--recipient", recipient, "--output", backup).orThrow();
   }
 
   /** Restarts a daemon, and waits until the cluster has been healthy for a while. */
@@ -115,12 +117,17 @@ final class Upgrade {
     recover(Duration.ZERO);
     List<String> before = containers();
     recorder.disturb(
-        "%s%s release on %s".formatted(INSTALL, release.equals(current) ? "this" : "the previous", host),
+        "%s%s release on %s"
+            .formatted(INSTALL, release.equals(current) ? "this" : "the previous", host),
         () -> {
           Instant start = Instant.now();
           cluster.install(host, release);
-          recorder.note("the restart took %d ms".formatted(Duration.between(start, Instant.now()).toMillis()));
-          await("a round after the restart", () -> workload.journal().hasRoundAfter(start) || retryLater());
+          recorder.note(
+              "the restart took %d ms"
+                  .formatted(Duration.between(start, Instant.now()).toMillis()));
+          await(
+              "a round after the restart",
+              () -> workload.journal().hasRoundAfter(start) || retryLater());
           recover(Duration.ofSeconds(10));
         });
     tasks.assertThat(containers()).as("the tasks after the restart of %s", host).isEqualTo(before);
@@ -128,7 +135,8 @@ final class Upgrade {
 
   private List<String> containers() {
     return cluster.hosts().stream()
-        .flatMap(host -> docker(host, "ps", "--format={{.Names}} {{.ID}}").orThrow().stdout().lines())
+        .flatMap(
+            host -> docker(host, "ps", "--format={{.Names}} {{.ID}}").orThrow().stdout().lines())
         .filter(line -> SERVICES.stream().anyMatch(service -> line.startsWith(service + ".")))
         .sorted()
         .toList();
@@ -156,7 +164,8 @@ final class Upgrade {
           workload.commit(false);
           cluster.operate("apply", "-f", workload.writeStack(false).toString(), "--wait").orThrow();
           cluster.operate("git", "sync", Workload.SOURCE).orThrow();
-          assertThat(workload.pushes().newImage().run(cluster.availableManager(), _ -> {})).isEmpty();
+          assertThat(workload.pushes().newImage().run(cluster.availableManager(), _ -> {}))
+              .isEmpty();
           cluster.operate("backup", "run", "--wait", Workload.BACKUP).orThrow();
         });
     recover(Duration.ZERO);
@@ -170,7 +179,9 @@ final class Upgrade {
     cluster.operate("cluster", "finalize").orThrow();
     workload.deployNewFeatures().orThrow();
     await("the first heartbeat", () -> !recorder.history().all(Heartbeat.class).isEmpty());
-    await("the floating address", () -> !cluster.bed().holders(cluster.floatingAddress()).isEmpty() || retryLater());
+    await(
+        "the floating address",
+        () -> !cluster.bed().holders(cluster.floatingAddress()).isEmpty() || retryLater());
 
     // The installer runs this check before a downgrade.
     ExecResult check =
@@ -197,11 +208,22 @@ final class Upgrade {
                 socket));
     await("the second daemon", () -> host.exec(skep, socket, "info").succeeded() || retryLater());
     host.exec(
-            List.of(skep, socket, "cluster", "restore", "--force", "--identity", key, "--advertise-addr", host.address(), backup),
+            List.of(
+                skep,
+                socket,
+                "cluster",
+                "restore",
+                "--force",
+                "--identity",
+                key,
+                "--advertise-addr",
+                host.address(),
+                backup),
             ChaosCluster.TIMEOUT)
         .orThrow();
     assertThat(host.exec(skep, socket, "service", "ls").orThrow().stdout()).contains(SERVICES);
-    assertThat(host.exec(skep, socket, "volume", "ls").orThrow().stdout()).contains(Workload.VOLUME, Journal.VOLUME);
+    assertThat(host.exec(skep, socket, "volume", "ls").orThrow().stdout())
+        .contains(Workload.VOLUME, Journal.VOLUME);
     daemon.kill();
     recorder.note("this release has restored the backup of the previous one");
   }

@@ -202,7 +202,8 @@ final class Workload implements AutoCloseable {
 
   /** Suspends or resumes the scheduled runs of the backup, which stop the database. */
   void suspendBackups(boolean suspend) {
-    Path file = write(files.resolve("backup.yml"), template("backup.yml") + "  suspend: " + suspend);
+    Path file =
+        write(files.resolve("backup.yml"), template("backup.yml") + "  suspend: " + suspend);
     cluster.operateUntilAccepted("apply", "-f", file.toString());
   }
 
