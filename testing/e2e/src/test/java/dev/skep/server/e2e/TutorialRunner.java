@@ -11,6 +11,9 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
  * Runs the commands of a documentation page.
@@ -19,12 +22,18 @@ import java.util.regex.Pattern;
  * must succeed, unless a comment such as {@code <!-- exit 1 -->} precedes it. If a {@code text}
  * block follows directly, the output must contain its lines, except for IDs and ages. Three dots
  * mark omitted output.
+ *
+ * <p>A {@code yaml} block after {@code <!-- merge into FILE -->} is merged into that file in the
+ * shell's directory. Mappings are merged by key, and other values are replaced.
  */
 final class TutorialRunner {
   private static final Pattern STEP =
       Pattern.compile(
           "(?ms)^(?:<!-- (?:exit (?<code>\\d+)|(?<skip>not run)) -->\\n)?"
-              + "```shell\\n(?<commands>.*?)^```\\n(?:\\n```text\\n(?<output>.*?)^```)?");
+              + "```shell\\n(?<commands>.*?)^```\\n(?:\\n```text\\n(?<output>.*?)^```)?"
+              + "|^<!-- merge into (?<file>\\S+) -->\\n```yaml\\n(?<yaml>.*?)^```");
+
+  private static final YAMLMapper YAML = new YAMLMapper();
 
   /** Matches IDs and ages, which differ between runs. */
   private static final Pattern VARIABLE =
@@ -45,7 +54,27 @@ final class TutorialRunner {
             .toList();
     assertThat(steps).isNotEmpty();
 
-    steps.forEach(step -> runStep(shell, step));
+    for (MatchResult step : steps) {
+      if (step.group("file") == null) {
+        runStep(shell, step);
+      } else {
+        mergeIntoFile(shell, step.group("file"), step.group("yaml"));
+      }
+    }
+  }
+
+  private static void mergeIntoFile(Function<String, ExecResult> shell, String file, String yaml) {
+    JsonNode current = YAML.readTree(shell.apply("touch %1$s; cat %1$s".formatted(file)).text());
+    String merged = YAML.writeValueAsString(merge(current, YAML.readTree(yaml)));
+    shell.apply("cat > %s <<'EOF'\n%sEOF".formatted(file, merged)).orThrow();
+  }
+
+  private static JsonNode merge(JsonNode current, JsonNode change) {
+    if (!(current instanceof ObjectNode mapping) || !change.isObject()) {
+      return change;
+    }
+    change.forEachEntry((key, value) -> mapping.set(key, merge(mapping.path(key), value)));
+    return mapping;
   }
 
   private static void runStep(Function<String, ExecResult> shell, MatchResult step) {
