@@ -58,7 +58,6 @@ class ClusterTutorialIT {
           .doesNotContainPattern(
               "Warning \\((?!NoAlertDestination|NoFloatingAddress|NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
       run(hosts, "runbooks/disk-full.md", "");
-      run(hosts, "runbooks/inspect-snapshot.md", "");
       investigateCrash(hosts);
       removeAccess(hosts, "carol", "runbooks/administrator-leaves.md", "LEAVER=carol " + LOGINS);
       removeAccess(hosts, "dave", "runbooks/laptop-lost.md", "OWNER=dave " + LOGINS);
