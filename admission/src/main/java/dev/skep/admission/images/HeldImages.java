@@ -105,8 +105,13 @@ public final class HeldImages {
     Optional<TagGroup.Hold> hold =
         group.hold(Objects.requireNonNull(moved.imageUpdate()), digest, tx.request().receivedAt());
     hold.map(it ->
-            "service %1$s does not take digest %2$s of %3$s, because %4$s; to take it now, run 'skep image update %1$s'"
-                .formatted(moved.name(), ImageName.abbreviate(digest), group.tag(), it.reason()))
+            "service %s does not take digest %s of %s, because %s%s"
+                .formatted(
+                    moved.name(),
+                    ImageName.abbreviate(digest),
+                    group.tag(),
+                    it.reason(),
+                    group.advice(moved.name(), digest)))
         .ifPresent(
             text -> tx.warn(new AdmissionWarning(ChangeRisk.IMAGE_UPDATE_HELD, text, false)));
     return hold.isEmpty();

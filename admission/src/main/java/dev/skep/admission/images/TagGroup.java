@@ -184,7 +184,7 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
   }
 
   /** A stack takes a digest only after the dependencies with the same tag have rolled it out. */
-  public Optional<Hold> awaitDependencies(String digest) {
+  private Optional<Hold> awaitDependencies(String digest) {
     return dependencies()
         .filter(it -> !spec(it).isTriggeredJob() && !hasRolledOut(it, digest))
         .findFirst()
@@ -195,6 +195,20 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
                         it.meta().name(),
                         hasRolledBack(it, digest) ? "has rolled back" : "does not run"),
                 null));
+  }
+
+  /**
+   * Returns the command with which a service takes a digest now. The result is empty while a
+   * dependency has not rolled the digest out, because it may fail there.
+   */
+  public Optional<String> updateCommand(String service, String digest) {
+    return Optional.of("skep image update " + service)
+        .filter(_ -> awaitDependencies(digest).isEmpty());
+  }
+
+  /** Returns the {@link #updateCommand} as the end of a message, or an empty string. */
+  public String advice(String service, String digest) {
+    return updateCommand(service, digest).map("; to take it now, run '%s'"::formatted).orElse("");
   }
 
   private Stream<Service> dependencies() {

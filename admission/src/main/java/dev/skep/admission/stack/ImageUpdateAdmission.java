@@ -87,11 +87,7 @@ public final class ImageUpdateAdmission {
                     group.tag(),
                     ImageName.abbreviate(seen.digest()),
                     hold.orElseThrow().reason(),
-                    // A dependency may still roll the digest back.
-                    group.awaitDependencies(seen.digest()).isPresent()
-                        ? ""
-                        : "; to take it now, run 'skep image update %s'"
-                            .formatted(service.meta().name())));
+                    group.advice(service.meta().name(), seen.digest())));
       }
     }
   }

@@ -159,8 +159,11 @@ class CliImageUpdateTest {
     assertThat(digests()).containsOnly(digest(1));
     assertThat(cli.runOk("service", "ps", "t_web", "-q").lines()).hasSize(1);
     assertThat(cli.runOk("image", "outdated"))
-        .contains("it depends on service s_web, which has rolled back");
-    cli.runOk("apply", "-f", "a.yml", "-s", "t", "--wait");
+        .contains("it depends on service s_web, which has rolled back")
+        .doesNotContain("skep image update t_");
+    assertThat(cli.skep("apply", "-f", "a.yml", "-s", "t", "--wait").err())
+        .contains("does not take digest")
+        .doesNotContain("skep image update");
     assertThat(digests()).containsOnly(digest(1));
     assertThat(cli.runOk("events")).doesNotContain("skep image update t_");
 

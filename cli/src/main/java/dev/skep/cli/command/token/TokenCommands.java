@@ -102,7 +102,7 @@ public final class TokenCommands extends CommandGroup {
               .toList();
       if (found.isEmpty()) {
         throw CliException.failed(
-            "that user has no sessions and created no tokens; see the BY column of 'skep token ls'");
+            "no session or token has that user's name; if the name has changed, find the earlier one in the BY column of 'skep token ls'");
       }
       return found;
     }

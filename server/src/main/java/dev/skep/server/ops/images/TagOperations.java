@@ -115,7 +115,9 @@ public final class TagOperations {
                     ? seen.problem()
                     : rejection(stored, seen)
                         .orElseGet(() -> group.describeWait(seen.digest(), now)),
-                failed ? "" : "skep image update " + service.meta().name()));
+                failed
+                    ? ""
+                    : group.updateCommand(service.meta().name(), seen.digest()).orElse("")));
   }
 
   /** Returns why the leader's update to the digest was rejected. */
