@@ -4804,7 +4804,7 @@ components:
           description: The cluster ID, or empty if this node is not in a cluster.
         role:
           type: string
-          description: The node's role, `worker` or `manager`, or empty if this node is not in a cluster.
+          description: The node's role, which is worker or manager, or empty if this node is not in a cluster.
         address:
           type: string
           description: This node's advertised address, or empty if it is not in a cluster.
@@ -6646,7 +6646,8 @@ components:
           description: Why a service that follows its tag has not taken the digest, or why the check failed.
         command:
           type: string
-          description: The command that takes the digest, or empty if the check has failed.
+          description: The command that takes the digest, or empty if the check has failed or a dependency
+            has not rolled the digest out.
     PastFailureView:
       description: A failure of a service's task, which may no longer be in the task history.
       type: object

@@ -63,6 +63,7 @@ class WaitingCommandsTest {
           "cluster create",
           "cluster upgrade",
           "cluster maintain",
+          "cluster await-restart",
           "node add",
           "node rm",
           "import swarm",

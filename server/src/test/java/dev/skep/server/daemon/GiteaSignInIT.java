@@ -10,7 +10,9 @@ import org.junit.jupiter.api.AutoClose;
 
 /** Signs in with Gitea, which has no device flow. */
 class GiteaSignInIT extends SignInScenario {
-  @AutoClose private GiteaServer gitea;
+  @SuppressWarnings("NullAway.Init")
+  @AutoClose
+  private GiteaServer gitea;
 
   @Override
   Map<String, Object> startProvider(String dashboard) throws IOException {

@@ -32,6 +32,8 @@ class KeycloakIT extends SignInScenario {
 
   private final int port = ReservedPorts.reserve();
   private final String url = "https://127.0.0.1:" + port;
+
+  @SuppressWarnings("NullAway.Init")
   private Process keycloak;
 
   @Override

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 class OidcProviderIT extends SignInScenario {
   private static final Path MODULES = Repository.resolve("target", "oidc-provider");
 
+  @SuppressWarnings("NullAway.Init")
   private Process provider;
 
   @Override

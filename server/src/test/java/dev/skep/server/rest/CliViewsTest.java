@@ -12,6 +12,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.value.SkepVersion;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
@@ -181,8 +182,9 @@ class CliViewsTest {
   @Test
   void printsVersionsForScripts() {
     assertThat(cli.runOk("version", "--format", "{{.Client.Version}}"))
-        .isNotBlank()
-        .isEqualTo(cli.runOk("version", "--format", "{{.Server.Version}}"));
+        .isEqualTo(SkepVersion.current() + "\n");
+    assertThat(cli.runOk("version", "--format", "{{.Server.Version}}"))
+        .matches("\\d+\\.\\d+\\.\\S+\n");
     assertThat(cli.runOk("version", "-o", "json")).containsSubsequence("client", "server");
   }
 

@@ -128,7 +128,7 @@ class SessionSimulationTest implements FeatureSimulation {
         switch (random.below(8)) {
           case 0, 1 ->
               groups.put(
-                  user, List.of("ops", "staff", "ops", "staff", "none").get((int) random.below(5)));
+                  user, List.of("ops", "staff", "ops", "staff", "none").get(random.below(5)));
           case 2 -> down = random.withProbability(0.3);
           case 3, 4 -> start(confirm(provider, user, state.time()), "code " + ++count, null);
           case 5, 6 -> exchange(provider, state.time());

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     loaded the cluster state
  * @param nodeId this node's ID, or empty if it is not in a cluster
  * @param clusterId the cluster ID, or empty if this node is not in a cluster
- * @param role the node's role, {@code worker} or {@code manager}, or empty if this node is not in a
+ * @param role the node's role, which is worker or manager, or empty if this node is not in a
  *     cluster
  * @param address this node's advertised address, or empty if it is not in a cluster
  * @param controlAvailable whether this node is a running manager that serves the cluster state

@@ -11,7 +11,8 @@ package dev.skep.api.wire.rest;
  * @param follows {@code update} or {@code notify} if the service follows its tag, otherwise empty
  * @param status why a service that follows its tag has not taken the digest, or why the check
  *     failed
- * @param command the command that takes the digest, or empty if the check has failed
+ * @param command the command that takes the digest, or empty if the check has failed or a
+ *     dependency has not rolled the digest out
  */
 public record OutdatedImageView(
     String service,

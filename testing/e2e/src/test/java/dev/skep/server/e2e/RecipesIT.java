@@ -60,7 +60,10 @@ class RecipesIT {
   @TempDir private static Path home;
   private static RealCluster cluster;
   private static RouteFixture routes;
+
+  @SuppressWarnings("NullAway.Init")
   private static HttpServer receiver;
+
   private static AddressFixture address;
   private static String environment;
 

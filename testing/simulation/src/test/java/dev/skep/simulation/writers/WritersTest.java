@@ -108,6 +108,7 @@ class WritersTest {
           "Token.createdBy",
           "Token.expiresAt",
           "Token.session",
+          "Token.owner",
           "IdentityProvider.spec",
           "IdentityProvider.problem",
           "Node.role",
