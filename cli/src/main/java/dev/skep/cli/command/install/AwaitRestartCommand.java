@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 final class AwaitRestartCommand extends ClientCommand {
   @Option(
       names = "--done",
-      description = "After the restart, wait until the node is ready, and end its turn")
+      description = "After the restart, wait until a manager is ready, and end its turn")
   private boolean done;
 
   @Mixin private TimeoutOption timeout = new TimeoutOption(ProvisioningSteps.DEFAULT_TIMEOUT);
