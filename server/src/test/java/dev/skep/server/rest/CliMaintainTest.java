@@ -140,6 +140,43 @@ class CliMaintainTest {
     assertInService();
   }
 
+  @Test
+  void restartByThePackageAndMaintenanceExcludeEachOther() throws IOException {
+    String restart = "cluster await-restart --timeout 1m";
+    Files.createFile(hosts.file("node-3", "broken"));
+    hosts.run(1, RUN, "test ! -e broken");
+    assertThat(hosts.run(3, restart)).contains("has not finished maintaining");
+    assertThat(cli.runOk("status")).contains("installed on node-1, but");
+    Files.delete(hosts.file("node-3", "broken"));
+    hosts.run(0, RUN, "test ! -e broken");
+
+    hosts.run(0, restart);
+    assertThat(hosts.run(1, REBOOT)).contains("node-1");
+    // After a reboot, the package continues with the lock that it has.
+    hosts.run(0, restart);
+    hosts.run(0, restart + " --done");
+    assertInService();
+  }
+
+  @Test
+  void restartByThePackageKeepsTheLockIfAServiceBecomesDegraded() {
+    String done = "cluster await-restart --timeout 1m --done";
+    String unplaceable = "service create --detach --constraint node.labels.gpu==1 --name ";
+    hosts.run(0, unplaceable + "before web:1");
+    hosts.run(0, "wait service before --for degraded");
+    cli.manager().skipTime(Duration.ofSeconds(2));
+    hosts.setTime(cli.manager().clock().instant());
+    hosts.run(0, "cluster await-restart");
+    hosts.run(0, unplaceable + "during web:1");
+    hosts.run(0, "wait service during --for degraded");
+
+    assertThat(hosts.run(3, done)).contains("service during became degraded", "--label-rm");
+
+    hosts.run(0, "service rm during");
+    hosts.run(0, done);
+    assertInService();
+  }
+
   private void writeRelease() throws IOException {
     String emptyChecksum = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
     Files.createFile(directory.resolve("skep_0.1.1_amd64.deb"));

@@ -89,6 +89,10 @@ final class FakeSshHosts {
     now.updateAndGet(time -> time.plus(duration));
   }
 
+  void setTime(Instant time) {
+    now.set(time);
+  }
+
   void reportInstalledVersion(Node node) {
     Path file = file(node.meta().name(), "version");
     if (Files.exists(file)) {

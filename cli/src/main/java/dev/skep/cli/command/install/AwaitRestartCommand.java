@@ -2,6 +2,7 @@ package dev.skep.cli.command.install;
 
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Option;
 final class AwaitRestartCommand extends ClientCommand {
   @Option(
       names = "--done",
-      description = "After the restart, wait until a manager is ready, and end its turn")
+      description = "After the restart, wait until a manager is healthy, and end its turn")
   private boolean done;
 
   @Mixin private TimeoutOption timeout = new TimeoutOption(ProvisioningSteps.DEFAULT_TIMEOUT);
@@ -30,7 +31,7 @@ final class AwaitRestartCommand extends ClientCommand {
   public Integer call() {
     ProvisioningSteps steps = new ProvisioningSteps(invocation(), timeout.waiter(invocation()));
     if (done) {
-      steps.await("", ProvisioningSteps.STABLE_PERIOD, this::findUnavailability);
+      steps.await("", ProvisioningSteps.STABLE_PERIOD, this::findReleaseBlocker);
       steps.retry(this::release);
     } else {
       steps.await("", Duration.ZERO, this::acquire);
@@ -41,8 +42,7 @@ final class AwaitRestartCommand extends ClientCommand {
   /** Returns why the node must not restart yet. */
   private Optional<String> acquire() {
     DaemonInfo info = info();
-    // A manager that is locked or has failed does not count toward the quorum.
-    if (!info.role().equals("manager") || List.of("locked", "error").contains(info.state())) {
+    if (!RestartLock.isNeeded(info)) {
       return Optional.empty();
     } else if (info.settings() == null) {
       return Optional.of("the manager is " + info.state());
@@ -61,7 +61,7 @@ final class AwaitRestartCommand extends ClientCommand {
     return step.blocker();
   }
 
-  private Optional<String> findUnavailability() {
+  private Optional<String> findReleaseBlocker() {
     DaemonInfo info = info();
     if (info.state().equals("locked")) {
       return Optional.of("the manager is locked; run 'skep swarm unlock'");
@@ -69,7 +69,7 @@ final class AwaitRestartCommand extends ClientCommand {
       return Optional.empty();
     }
     return info.controlAvailable()
-        ? UpgradeRules.unavailability(read(info).self())
+        ? read(info).releaseBlocker(daemon().list("/services", ServiceView.class))
         : Optional.of("the manager does not serve the cluster state; see 'skep info'");
   }
 

@@ -204,7 +204,6 @@ final class ClusterUpgradeCommand extends ClientCommand {
       Consumer<String> report = problem -> problems.add(node.hostname(), problem);
       host.facts().problems().forEach(report);
       problems.attempt(node.hostname(), () -> files.archiveFor(host.facts()));
-      UpgradeRules.skewProblem(node, skipped, files.version()).ifPresent(report);
       if (!allowDowngrade && UpgradeRules.isDowngrade(node, files.version())) {
         report.accept(
             "skep %s is older than the installed %s; to downgrade, add --allow-downgrade"
@@ -258,9 +257,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
                     services(HealthView.DEGRADED)
                         .filter(service -> healthy.contains(service.id()))
                         .findFirst()
-                        .map(service ->
-                            "service %s became degraded: %s"
-                                .formatted(service.name(), service.healthOfTasks().message()))));
+                        .map(UpgradeRules::describeDegraded)));
     steps.retry(() -> daemon().delete(plannedRestart));
     host.report("healthy");
   }

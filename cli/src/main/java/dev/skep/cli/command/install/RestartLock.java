@@ -1,6 +1,9 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.command.install.MaintenanceLabel.Stage;
 import java.time.Instant;
 import java.util.List;
@@ -25,6 +28,11 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
    */
   record Step(Optional<Stage> stage, Optional<String> blocker) {}
 
+  /** Workers restart without the lock, and so do managers that do not count toward the quorum. */
+  static boolean isNeeded(DaemonInfo info) {
+    return info.role().equals("manager") && !List.of("locked", "error").contains(info.state());
+  }
+
   Step next() {
     Optional<String> quorum = UpgradeRules.quorumProblem(self.id(), nodes);
     List<NodeView> busy = nodes.stream().filter(this::isBusy).toList();
@@ -41,6 +49,30 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
         quorum.isEmpty()
             && busy.stream().allMatch(it -> isRestarting(it) && it.id().compareTo(self.id()) > 0);
     return holds && wins ? new Step(Optional.empty(), blocker) : postpone(blocker.get());
+  }
+
+  /**
+   * Returns why a restarted manager must keep the lock. Like {@code skep cluster upgrade}, it keeps
+   * the release from the other managers if a service has become degraded during its turn.
+   */
+  Optional<String> releaseBlocker(List<ServiceView> services) {
+    Instant start =
+        ownLabel()
+            .filter(label -> label.stage() == Stage.STARTED)
+            .map(MaintenanceLabel::time)
+            .orElse(Instant.MAX);
+    return UpgradeRules.unavailability(self)
+        .or(() ->
+            services.stream()
+                .filter(service -> service.healthOfTasks().is(HealthView.DEGRADED))
+                .filter(service -> !service.healthOfTasks().since().isBefore(start))
+                .findFirst()
+                .map(service ->
+                    "%s; to let the other managers restart anyway, run 'skep node update --label-rm %s %s'"
+                        .formatted(
+                            UpgradeRules.describeDegraded(service),
+                            MaintenanceLabel.KEY,
+                            self.hostname())));
   }
 
   /** Returns the step that releases the lock, and records that the restart is pending. */

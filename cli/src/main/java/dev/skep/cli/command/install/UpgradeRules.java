@@ -1,6 +1,7 @@
 package dev.skep.cli.command.install;
 
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.text.NaturalOrder;
 import java.lang.module.ModuleDescriptor.Version;
 import java.util.Comparator;
@@ -38,8 +39,8 @@ final class UpgradeRules {
   /**
    * Returns the nodes in the order in which to restart them.
    *
-   * <p>A worker must not be newer than a manager, so managers are upgraded first and downgraded
-   * last. An unreachable manager always comes first, because its restart cannot break the quorum.
+   * <p>Managers are upgraded first and downgraded last, so that they know everything that workers
+   * report. An unreachable manager always comes first, because its restart cannot break the quorum.
    * The leader is the last manager, so that only one election is needed.
    */
   static List<NodeView> order(List<NodeView> nodes, String version) {
@@ -68,21 +69,9 @@ final class UpgradeRules {
     return node.manager() != null && node.manager().leader() ? Phase.LEADER : Phase.FOLLOWER;
   }
 
-  /** Returns why a node cannot get a version while the skipped nodes keep theirs. */
-  static Optional<String> skewProblem(NodeView node, List<NodeView> skipped, String version) {
-    return skipped.stream()
-        .filter(other -> !other.host().skepVersion().equals(version))
-        .filter(other ->
-            isManager(node)
-                ? isReplicating(node)
-                    && isDowngrade(node, version)
-                    && !isManager(other)
-                    && isDowngrade(other, version)
-                : isManager(other) && !isDowngrade(other, version))
-        .map(NodeView::hostname)
-        .sorted(NaturalOrder.ORDER)
-        .reduce((left, right) -> left + ", " + right)
-        .map(names -> "a worker must not be newer than a manager; also list " + names);
+  static String describeDegraded(ServiceView service) {
+    return "service %s became degraded: %s"
+        .formatted(service.name(), service.healthOfTasks().message());
   }
 
   /**

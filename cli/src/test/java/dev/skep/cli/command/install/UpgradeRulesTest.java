@@ -41,13 +41,4 @@ class UpgradeRulesTest {
     assertThat(UpgradeRules.quorumProblem(WORKER.id(), ALL)).isEmpty();
     assertThat(UpgradeRules.quorumProblem(LEADER.id(), List.of(LEADER))).isEmpty();
   }
-
-  @Test
-  void rejectsWorkerThatWouldBeNewerThanManager() {
-    assertThat(UpgradeRules.skewProblem(WORKER, List.of(LEADER, FOLLOWER), "0.3.0").orElseThrow())
-        .endsWith("b, c");
-    assertThat(UpgradeRules.skewProblem(LEADER, List.of(WORKER), "0.1.0")).isPresent();
-    assertThat(UpgradeRules.skewProblem(WORKER, List.of(LEADER), "0.1.0")).isEmpty();
-    assertThat(UpgradeRules.skewProblem(FOLLOWER, List.of(LEADER, WORKER), "0.3.0")).isEmpty();
-  }
 }
