@@ -185,7 +185,7 @@ public final class LeaseManager {
         if (deadlines.getOrDefault(id, 0L) <= now) {
           newlyGranted.add(id);
         }
-        deadlines.merge(id, requestedAt + lease.toMillis(), Math::max);
+        deadlines.merge(id, requestedAt + response.durationOf(lease).toMillis(), Math::max);
       }
     }
     publish();

@@ -95,6 +95,20 @@ class LeaseManagerTest {
   }
 
   @Test
+  void extendedLeaseSurvivesTheRestartOfTheAgent() {
+    leases.track(singleton, true);
+    LeaseRequest request = requestLeases();
+    leases.onGranted(new LeaseGrant(request.number(), request.tasks(), Duration.ofSeconds(50)));
+    status();
+
+    now += 49_999;
+    LeaseManager restarted = leases();
+    assertThat(restarted.isFenced(singleton)).isFalse();
+    now++;
+    assertThat(restarted.isFenced(singleton)).isTrue();
+  }
+
+  @Test
   void delaysTaskStartUntilLeaseIsPublishedToWatchdog() {
     leases.track(singleton, true);
     grant(requestLeases());

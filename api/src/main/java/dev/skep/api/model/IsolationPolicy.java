@@ -32,6 +32,12 @@ public record IsolationPolicy(@Nullable Duration stopAfter, @Nullable Duration l
    */
   public static final Duration MAX_LEASE = Duration.ofMinutes(10);
 
+  /**
+   * Time after an announced restart of skepd for which the leases on its node last at least,
+   * because the node cannot renew them in the meantime.
+   */
+  public static final Duration RESTART_LEASE = Duration.ofMinutes(1);
+
   private static final IsolationPolicy KEEP = new IsolationPolicy(null, null);
 
   /** Returns a policy that keeps the task running while its node has no contact with a manager. */

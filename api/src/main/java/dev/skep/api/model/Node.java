@@ -10,6 +10,7 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Protocol;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -193,6 +194,9 @@ public record Node(
    *     time
    * @param departure the announced restart or shutdown from which the node has not returned, or
    *     null if there is none
+   * @param leasesExtendedAt the commit time of the restart that has extended the leases of the
+   *     node's singletons to {@link IsolationPolicy#RESTART_LEASE}, or null if the node has been
+   *     ready since they expired
    */
   @Withers
   public record Status(
@@ -204,7 +208,8 @@ public record Node(
       @Nullable Instant reconnectBy,
       @Nullable Instant arrivedAt,
       boolean clockSkewed,
-      @Nullable Departure departure)
+      @Nullable Departure departure,
+      @SinceLevel(2) @Nullable Instant leasesExtendedAt)
       implements NodeStatusBuilder.With {
     /**
      * Maximum number of outages recorded per node. A node that reaches this number is excluded from
@@ -228,7 +233,7 @@ public record Node(
         @Nullable Instant heldUntil,
         List<Instant> downTimes,
         @Nullable Instant reconnectBy) {
-      this(state, message, address, heldUntil, downTimes, reconnectBy, null, false, null);
+      this(state, message, address, heldUntil, downTimes, reconnectBy, null, false, null, null);
     }
 
     /** Creates the status of a node that is not awaited after a restore. */
@@ -270,6 +275,22 @@ public record Node(
       return departure != null && departure.kind() == kind;
     }
 
+    /** Returns the time, or the end of the leases that a restart has extended if that is later. */
+    public Instant afterExtendedLeases(Instant time) {
+      return leasesExtendedAt == null
+          ? time
+          : Collections.max(List.of(time, leasesExtendedAt.plus(IsolationPolicy.RESTART_LEASE)));
+    }
+
+    /**
+     * Returns whether a container may still run on a lease that a restart has extended. Twice its
+     * duration allows for the drift of clocks and for the time to kill the container.
+     */
+    public boolean mayUseExtendedLeases(Instant now) {
+      return leasesExtendedAt != null
+          && now.isBefore(leasesExtendedAt.plus(IsolationPolicy.RESTART_LEASE.multipliedBy(2)));
+    }
+
     /** Returns whether the node may be missing changes. A change of leader does not count. */
     public boolean isAbsent() {
       return state == State.DOWN || state == State.DISCONNECTED || departure != null;
@@ -282,7 +303,8 @@ public record Node(
           && address.equals(other.address)
           && Objects.equals(heldUntil, other.heldUntil)
           && Objects.equals(reconnectBy, other.reconnectBy)
-          && Objects.equals(departure, other.departure);
+          && Objects.equals(departure, other.departure)
+          && Objects.equals(leasesExtendedAt, other.leasesExtendedAt);
     }
 
     /**

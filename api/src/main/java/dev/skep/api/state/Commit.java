@@ -13,6 +13,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -308,10 +309,33 @@ final class Commit {
   private @Nullable String report(Mutation.ReportNode report) {
     draft
         .findNode(report.node())
-        .filter(node -> !node.status().equalsIgnoringHistory(report.status()))
-        .ifPresent(node ->
-            draft.replace(node, node.withStatus(withHistory(report.status(), node.status()))));
+        .ifPresent(node -> {
+          Node.Status status =
+              report.status().withLeasesExtendedAt(leasesExtendedAt(node, report.status()));
+          if (!node.status().equalsIgnoringHistory(status)) {
+            draft.replace(node, node.withStatus(withHistory(status, node.status())));
+          }
+        });
     return null;
+  }
+
+  /**
+   * Extends the leases of a node's singletons when it announces a restart. Only a report that the
+   * node is ready can end the extension, and only after it has expired.
+   */
+  private @Nullable Instant leasesExtendedAt(Node node, Node.Status reported) {
+    Node.Status previous = node.status();
+    if (draft.featureLevel() >= FeatureLevel.RESTART_LEASES
+        && reported.hasDeparture(Node.Departure.Kind.RESTART)
+        && !previous.hasDeparture(Node.Departure.Kind.RESTART)
+        && draft.tasksOnNode(node.id()).anyMatch(new DeleteRules(draft)::mayOutliveNode)) {
+      return draft.time();
+    }
+    boolean ends =
+        reported.state() == Node.State.READY
+            && reported.leasesExtendedAt() == null
+            && !previous.mayUseExtendedLeases(draft.time());
+    return ends ? null : previous.leasesExtendedAt();
   }
 
   private @Nullable String describe(Mutation.DescribeNode describe) {

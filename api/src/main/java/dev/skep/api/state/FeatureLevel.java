@@ -45,6 +45,9 @@ public final class FeatureLevel {
   /** The level from which all nodes support data connections. */
   public static final int DATA_CONNECTIONS = 2;
 
+  /** The level from which a restart of skepd extends the leases of singletons. */
+  public static final int RESTART_LEASES = 2;
+
   private static final int SUPPORTED = 2;
 
   private FeatureLevel() {}

@@ -159,8 +159,8 @@ public final class FailoverAssessment {
     }
     findReplacedCompanion().map(ReplacedCompanion::new).ifPresent(findings::add);
     Failovers.primary(state, group)
-        .map(primary -> primary.status().downSince())
-        .flatMap(downSince -> automaticMaxAge().flatMap(it -> findExcessiveLoss(downSince, it)))
+        .flatMap(
+            primary -> automaticMaxAge().flatMap(it -> findExcessiveLoss(primary.status(), it)))
         .map(TooOld::new)
         .ifPresent(findings::add);
     findUnfencedWriter().map(UnfencedWriter::new).ifPresent(findings::add);
@@ -413,7 +413,11 @@ public final class FailoverAssessment {
    * A primary that is only disconnected accepts writes until its leases expire. The copy does not
    * age after that, so a long wait never prevents a failover.
    */
-  private Optional<Reason> findExcessiveLoss(Instant downSince, Duration maxAge) {
+  private Optional<Reason> findExcessiveLoss(Node.Status primary, Duration maxAge) {
+    @Nullable Instant downSince = primary.downSince();
+    if (downSince == null) {
+      return Optional.empty();
+    }
     Duration lease =
         Failovers.writers(state, group).stream()
             .flatMap(task -> state.serviceRevision(task.revision()).stream())
@@ -421,7 +425,9 @@ public final class FailoverAssessment {
             .max(Comparator.naturalOrder())
             .orElse(Duration.ZERO);
     Duration age =
-        Duration.between(Failovers.round(state, group).capturedAt(), downSince.plus(lease));
+        Duration.between(
+            Failovers.round(state, group).capturedAt(),
+            primary.afterExtendedLeases(downSince.plus(lease)));
     return age.compareTo(maxAge) > 0
         ? Optional.of(
             ReasonCode.VOLUME_STANDBY_TOO_OLD.of(

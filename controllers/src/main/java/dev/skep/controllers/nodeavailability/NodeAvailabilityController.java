@@ -238,13 +238,13 @@ public final class NodeAvailabilityController
     @Nullable EngineOutage outage = observation.engineOutage();
     if (observation.connected()) {
       return outage == null
-          ? planReady(view.node(), observation, now)
+          ? planReady(view, observation, now)
           : planEngineOutage(view, observation, outage, now);
     }
     // Most agents reconnect immediately, so wait half a lease before writing a state change.
     Instant disconnectAt = observation.leaseExpiry().minus(view.lease().dividedBy(2));
     if (outage == null && now.isBefore(disconnectAt)) {
-      return planReady(view.node(), observation, now).withRequeueAt(Optional.of(disconnectAt));
+      return planReady(view, observation, now).withRequeueAt(Optional.of(disconnectAt));
     }
     // A node that was down and lost its session again stays down.
     Plan plan =
@@ -339,7 +339,10 @@ public final class NodeAvailabilityController
                     node.status().heldUntil(),
                     List.of())
                 .withDeparture(departure(node, observation, now));
-    status = status.withReconnectBy(node.status().reconnectBy());
+    status =
+        status
+            .withReconnectBy(node.status().reconnectBy())
+            .withLeasesExtendedAt(node.status().leasesExtendedAt());
     List<Mutation> mutations = new ArrayList<>(describeAddresses(node, observation));
     if (!node.status().equalsIgnoringHistory(status)) {
       mutations.add(new Mutation.ReportNode(node.id(), status));
@@ -369,7 +372,8 @@ public final class NodeAvailabilityController
     return plan.withRequeueAt(Optional.of(observation.leaseExpiry()));
   }
 
-  private Plan planReady(Node node, NodeObservation observation, Instant now) {
+  private Plan planReady(View view, NodeObservation observation, Instant now) {
+    Node node = view.node();
     if (node.status().reconnectBy() != null && observation.description().volumes() == null) {
       return planUnlisted(node, observation);
     }
@@ -380,7 +384,9 @@ public final class NodeAvailabilityController
       mutations.addAll(DescriptionEvents.of(this, node, description));
     }
     Node.Status readyStatus =
-        readyStatus(node, observation, now).withDeparture(departure(node, observation, now));
+        readyStatus(node, observation, now)
+            .withDeparture(departure(node, observation, now))
+            .withLeasesExtendedAt(leasesExtendedAt(view, now));
     if (!node.status().equalsIgnoringHistory(readyStatus)) {
       mutations.add(new Mutation.ReportNode(node.id(), readyStatus));
     }
@@ -400,6 +406,17 @@ public final class NodeAvailabilityController
             .min(Comparator.naturalOrder())
             .orElseThrow();
     return Plan.of(mutations).withRequeueAt(Optional.of(next));
+  }
+
+  /** Ends an extension of leases when this leader has observed the nodes for all its duration. */
+  private static @Nullable Instant leasesExtendedAt(View view, Instant now) {
+    Node.Status status = view.node().status();
+    return Optional.ofNullable(status.leasesExtendedAt())
+        .filter(at ->
+            status
+                .withLeasesExtendedAt(latest(at, view.observingSince()))
+                .mayUseExtendedLeases(now))
+        .orElse(null);
   }
 
   /**

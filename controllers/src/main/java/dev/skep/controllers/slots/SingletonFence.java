@@ -1,22 +1,27 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
+import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.controllers.Observations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ensures that a singleton service never runs two tasks at the same time, even during a network
@@ -27,6 +32,9 @@ import java.util.stream.Stream;
  * based on cluster state that was current after the request arrived ({@link #grantableLeases}). All
  * of a task's leases therefore expire within one lease period of the commit that marks it as no
  * longer desired. This also holds for a lease granted by a deposed leader.
+ *
+ * <p>A restart of skepd {@linkplain Node.Status#leasesExtendedAt extends} the leases on its node.
+ * The extension is committed before it is granted, and the fence waits for it in the same way.
  *
  * <p>A task is considered stopped when it has terminated, or when the lease period and a safety
  * margin have passed on the leader's clock. No other task of the service starts before then. The
@@ -159,18 +167,45 @@ public record SingletonFence(List<Holder> holders, Instant since) {
     if (task.shouldRun()) {
       return task.desired() == TaskState.READY ? Instant.MIN : Instant.MAX;
     }
-    Instant stopRequestedAt = task.meta().updatedAt();
-    Instant from = stopRequestedAt.isAfter(since) ? stopRequestedAt : since;
-    Duration lease = holder.lease();
+    Instant expired = afterLease(task.meta().updatedAt(), holder.lease());
+    return holder
+        .placed()
+        .node()
+        .map(node -> node.status().leasesExtendedAt())
+        .map(extendedAt -> afterLease(extendedAt, IsolationPolicy.RESTART_LEASE))
+        .filter(expired::isBefore)
+        .orElse(expired);
+  }
+
+  /** Returns when a lease has certainly expired that began at the given commit time or earlier. */
+  private Instant afterLease(Instant start, Duration lease) {
+    Instant from = start.isAfter(since) ? start : since;
     return from.plus(lease).plus(lease.dividedBy(CLOCK_DRIFT_DIVISOR)).plus(SAFETY_MARGIN);
   }
 
   /**
-   * Returns the requested tasks whose leases can be granted or renewed on the node.
+   * Returns the response to a node's request for leases.
    *
    * @param state a state that was current after the request arrived
+   * @param now the time on the clock of the controllers
    */
-  public static List<Id> grantableLeases(ClusterState state, Id node, List<Id> requested) {
+  public static LeaseGrant grant(ClusterState state, Id node, LeaseRequest request, Instant now) {
+    @Nullable Duration extension =
+        state
+            .node(node)
+            .map(Node::status)
+            .filter(it -> it.hasDeparture(Node.Departure.Kind.RESTART))
+            .filter(it -> it.leasesExtendedAt() != null)
+            .map(it -> Duration.between(now, it.afterExtendedLeases(now)))
+            // The commit time can be from a leader whose clock is ahead.
+            .map(left -> Collections.min(List.of(left, IsolationPolicy.RESTART_LEASE)))
+            .orElse(null);
+    return new LeaseGrant(
+        request.number(), grantableLeases(state, node, request.tasks()), extension);
+  }
+
+  /** Returns the requested tasks whose leases can be granted or renewed on the node. */
+  static List<Id> grantableLeases(ClusterState state, Id node, List<Id> requested) {
     Optional<Node> member = state.node(node);
     return member.isEmpty()
         ? List.of()

@@ -288,7 +288,8 @@ public final class RestartController implements Controller<SlotId, SlotView> {
             view.fence().holders().stream()
                 .filter(holder -> holder.placed().equals(placed))
                 .map(holder -> restart.since().plus(holder.lease()))
-                .findFirst());
+                .findFirst())
+        .map(expiry -> placed.node().orElseThrow().status().afterExtendedLeases(expiry));
   }
 
   private static Plan waitForVolumeNode(SlotView view, PlacedTask placed) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -304,6 +305,26 @@ class NodeGracePeriodsTest {
       assertThat(fixture.node("a").status()).isEqualTo(Node.Status.ready("10.0.0.1", 0));
     }
     assertThat(fixture.node("a").availability()).isEqualTo(Node.Availability.PAUSE);
+  }
+
+  @Test
+  void extensionOfLeasesEndsWhenOneLeaderHasSeenItExpire() {
+    IsolationPolicy singleton = new IsolationPolicy(null, IsolationPolicy.DEFAULT_LEASE);
+    fixture.service("db", 1, spec -> spec.withTask(spec.task().withIsolation(singleton)));
+    fixture.tasks("db", "1 running@a").finalizeUpgrade();
+    announce(Kind.RESTART);
+    heartbeatAt(0, "");
+    assertThat(DepartureAck.of(Kind.RESTART, fixture.node("a").status()))
+        .isEqualTo(new DepartureAck(true, true));
+
+    announce(null);
+    heartbeatAt(99, ENGINE_ERROR);
+    heartbeatAt(100, "");
+    fixture.newLeader();
+    heartbeatAt(219, "");
+    assertThat(fixture.node("a").status().leasesExtendedAt()).isEqualTo(start);
+    heartbeatAt(220, "");
+    assertThat(fixture.node("a").status().leasesExtendedAt()).isNull();
   }
 
   private void announce(@Nullable Kind kind) {

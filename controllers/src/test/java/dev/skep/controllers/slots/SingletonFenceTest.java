@@ -5,17 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.gc.TaskGcController;
 import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that no new task of a singleton service starts while another task may still hold the lease.
@@ -151,5 +155,48 @@ class SingletonFenceTest {
         ClusterFixture.nodes("a", "b").service("db", 1).tasks("db", "1 running@a");
     nonSingleton.updateService("db", SINGLETON).node("a", Node.State.DOWN).reconcile(restart, slot);
     assertThat(nonSingleton.newestTask("db", 1).desired()).isEqualTo(TaskState.RUNNING);
+  }
+
+  @Test
+  void restartExtendsLeasesOnlyAfterTheUpgradeIsFinalized() {
+    fixture.node("a", Kind.RESTART);
+    assertThat(grantedLease()).isEqualTo(LEASE);
+
+    fixture.node("a", Node.State.READY).finalizeUpgrade();
+    fixture.node("a", Kind.RESTART).advanceTime(Duration.ofSeconds(5));
+    assertThat(grantedLease()).hasSeconds(55);
+    // A repeated announcement does not start the extension again.
+    fixture.advanceTime(Duration.ofSeconds(45)).node("a", Kind.RESTART);
+    assertThat(grantedLease()).isEqualTo(LEASE);
+  }
+
+  @Test
+  void extensionIsLimitedIfTheLeadersClockIsBehind() {
+    fixture.finalizeUpgrade();
+    fixture.node("a", Kind.RESTART).advanceTime(Duration.ofHours(-1));
+
+    assertThat(grantedLease()).isEqualTo(IsolationPolicy.RESTART_LEASE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void replacementWaitsForExtendedLeaseEvenAfterTheNodeHasReturned(boolean election) {
+    fixture.finalizeUpgrade();
+    fixture.node("a", Kind.RESTART).node("a", Node.State.READY).node("a", Node.State.DOWN);
+    createReplacement();
+    if (election) {
+      fixture.advanceTime(Duration.ofHours(1)).newLeader();
+    }
+
+    fixture.advanceTime(Duration.ofSeconds(60 + 6 + 4).minusMillis(1)).reconcile(restart, slot);
+    assertThat(replacement().desired()).isEqualTo(TaskState.READY);
+    fixture.advanceTime(Duration.ofMillis(1)).reconcile(restart, slot);
+    assertThat(replacement().desired()).isEqualTo(TaskState.RUNNING);
+  }
+
+  private Duration grantedLease() {
+    LeaseRequest request = new LeaseRequest(1, List.of(oldTask().id()));
+    return SingletonFence.grant(fixture.state(), Samples.id("a"), request, fixture.now())
+        .durationOf(LEASE);
   }
 }

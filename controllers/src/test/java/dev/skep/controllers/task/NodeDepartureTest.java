@@ -269,4 +269,16 @@ class NodeDepartureTest {
     runControllersAfter(LEASE);
     assertThat(fixture.tasks("web")).endsWith("1 assigned@b");
   }
+
+  @Test
+  void singletonKeepsItsNodeUntilItsExtendedLeaseEnds() {
+    runOnA(SINGLETON);
+    fixture.finalizeUpgrade();
+    fixture.node("a", Kind.RESTART);
+    runControllersAfter(IsolationPolicy.RESTART_LEASE.minus(SECOND));
+    assertThat(fixture.tasks("web")).containsExactly("1 running@a");
+
+    runControllersAfter(SECOND);
+    assertThat(fixture.tasks("web")).startsWith("1 running@a -> shutdown");
+  }
 }

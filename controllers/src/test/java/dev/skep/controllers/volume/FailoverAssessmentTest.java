@@ -103,6 +103,12 @@ class FailoverAssessmentTest {
             db -> db.fixture.put(db.volume("wal").withStandby(null).withNode(Samples.id("b")))),
         row("copy exceeds max_age", "TooOld", "Refuse", PLAIN, FailoverAssessmentTest::ageCopy),
         row(
+            "extended lease exceeds max_age",
+            "TooOld",
+            "Refuse",
+            PLAIN,
+            FailoverAssessmentTest::failInRestart),
+        row(
             "writer without a lease",
             "UnfencedWriter",
             "Refuse",
@@ -182,6 +188,11 @@ class FailoverAssessmentTest {
   private static void ageCopy(FailoverCluster db) {
     db.fixture.node("a", Node.State.READY).advanceTime(Duration.ofMinutes(1));
     db.fixture.node("a", Node.State.DOWN);
+  }
+
+  private static void failInRestart(FailoverCluster db) {
+    db.fixture.node("a", Node.State.READY).advanceTime(Duration.ofSeconds(1)).finalizeUpgrade();
+    db.fixture.node("a", Node.Departure.Kind.RESTART).node("a", Node.State.DOWN);
   }
 
   private static void addWriter(FailoverCluster db) {

@@ -67,6 +67,7 @@ final class SimAgent {
   private long lastConfirmedAt;
   private Node.Departure.@Nullable Kind departure;
   private boolean departureComplete;
+  private boolean leasesExtended;
   private long lastDepartureAckAt;
 
   SimAgent(SimWorld world, SimHost host, Id node, SimProcess process) {
@@ -278,7 +279,7 @@ final class SimAgent {
       case SessionMessage.LeaseGrant response -> onLeaseGrant(response);
       case SessionMessage.DepartureAck ack -> {
         lastDepartureAckAt = world.eventQueue().millis();
-        departureComplete |= ack.complete();
+        departureComplete |= ack.complete() && (leasesExtended || !ack.extendsLeases());
       }
       case SessionMessage.ReportsAck ack -> {
         outbox.acknowledged(ack.number());
@@ -335,11 +336,12 @@ final class SimAgent {
       return;
     }
     lastConfirmedAt = Math.max(lastConfirmedAt, sent);
+    leasesExtended = response.extension() != null;
     for (Id id : response.tasks()) {
       @Nullable AgentTask task = tasks.get(id);
       Duration lease = task == null ? null : task.assigned().spec().isolation().lease();
       if (lease != null) {
-        host.watchdog().renew(id, sent + lease.toMillis());
+        host.watchdog().renew(id, sent + response.durationOf(lease).toMillis());
         world.onLeaseRenewed(id, host.watchdog().trueTime(sent));
         advanceTask(id);
       }

@@ -317,10 +317,7 @@ final class SimDispatcher {
         .latest()
         .whenComplete((latest, failure) -> {
           if (failure == null && view.isSelf()) {
-            session.respond(
-                new SessionMessage.LeaseGrant(
-                    request.number(),
-                    SingletonFence.grantableLeases(latest, session.node(), request.tasks())));
+            session.respond(SingletonFence.grant(latest, session.node(), request, now()));
           }
         });
   }

@@ -118,8 +118,15 @@ public sealed interface SessionMessage {
    *
    * @param complete whether the daemon can exit, because its restart is recorded or because its
    *     tasks have stopped for the shutdown
+   * @param extendsLeases whether the restart has extended the node's leases. The daemon then also
+   *     waits for a {@link LeaseGrant} with the extension.
    */
-  record DepartureAck(boolean complete) implements SessionMessage {
+  record DepartureAck(boolean complete, boolean extendsLeases) implements SessionMessage {
+    /** Creates a response that extends no leases. */
+    public DepartureAck(boolean complete) {
+      this(complete, false);
+    }
+
     /** Returns the response for a node with the given committed status. */
     public static DepartureAck of(Kind kind, Node.Status status) {
       boolean down = status.state() == Node.State.DOWN;
@@ -127,7 +134,8 @@ public sealed interface SessionMessage {
           switch (kind) {
             case RESTART -> down || status.hasDeparture(kind);
             case SHUTDOWN -> down && status.hasDeparture(kind);
-          });
+          },
+          status.hasDeparture(Kind.RESTART) && status.leasesExtendedAt() != null);
     }
   }
 
@@ -314,10 +322,22 @@ public sealed interface SessionMessage {
    *
    * @param number the sequence number of the request
    * @param tasks the IDs of the requested tasks that should keep running
+   * @param extension the minimum duration of the leases while the node restarts skepd, or null
    */
-  record LeaseGrant(long number, List<Id> tasks) implements SessionMessage {
+  record LeaseGrant(long number, List<Id> tasks, @Nullable Duration extension)
+      implements SessionMessage {
     public LeaseGrant {
       tasks = List.copyOf(tasks);
+    }
+
+    /** Creates a grant without an extension. */
+    public LeaseGrant(long number, List<Id> tasks) {
+      this(number, tasks, null);
+    }
+
+    /** Returns for how long a task with the given lease duration may run. */
+    public Duration durationOf(Duration lease) {
+      return extension != null && extension.compareTo(lease) > 0 ? extension : lease;
     }
   }
 

@@ -152,7 +152,7 @@ public final class Dispatcher implements AutoCloseable {
             () -> observed.appliedNetworkRevision(store.state().nodes(), sessions::hasNetworks));
     this.reports = new ReportBatcher(store, executor, random);
     this.renewals = new RenewalRateLimiter();
-    this.leaseGranter = new LeaseGranter(store, executor);
+    this.leaseGranter = new LeaseGranter(store, clock, executor);
     this.sendTask =
         CoalescingTask.throttled(
             executor,

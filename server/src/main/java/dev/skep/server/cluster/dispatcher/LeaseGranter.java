@@ -2,9 +2,9 @@ package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
-import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.controllers.slots.SingletonFence;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -26,6 +26,7 @@ final class LeaseGranter {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseGranter.class);
 
   private final Store store;
+  private final InstantSource clock;
   private final Executor executor;
   private Map<SessionConnection, LeaseRequest> pending = new LinkedHashMap<>();
   private boolean confirming;
@@ -33,7 +34,8 @@ final class LeaseGranter {
   /**
    * @param executor a single-threaded executor
    */
-  LeaseGranter(Store store, Executor executor) {
+  LeaseGranter(Store store, InstantSource clock, Executor executor) {
+    this.clock = clock;
     this.store = store;
     this.executor = executor;
   }
@@ -65,13 +67,9 @@ final class LeaseGranter {
             executor);
   }
 
-  private static void respond(
-      SessionConnection connection, LeaseRequest request, ClusterState latest) {
+  private void respond(SessionConnection connection, LeaseRequest request, ClusterState latest) {
     connection
         .channel()
-        .send(
-            new LeaseGrant(
-                request.number(),
-                SingletonFence.grantableLeases(latest, connection.node(), request.tasks())));
+        .send(SingletonFence.grant(latest, connection.node(), request, clock.instant()));
   }
 }

@@ -105,12 +105,11 @@ class AptRepositoryIT {
   void managersOfThePreviousReleaseRestartOneAtATime() {
     hosts.ann(SshTestBed.CREATE.replace("--release release", "--release /test/previous")).orThrow();
     assertThat(hosts.deployApplication()).isEqualTo("hello");
-    // On a busy machine, a restart can outlast the default lease.
     hosts
         .ann(
             """
             echo 'services: {db: {image: "busybox:1.37-musl", command: sleep 1d,
-              x-skep: {singleton: true, singleton_lease: 1m}}}' > db.yml
+              x-skep: {singleton: true}}}' > db.yml
             skep apply -f db.yml -s db --wait
             """)
         .orThrow();
@@ -124,8 +123,17 @@ class AptRepositoryIT {
     hosts.ann("skep cluster finalize").orThrow();
     hosts.publishNextRelease();
     publish("signing.key", "release", "next");
+    // The restart on the singleton's host outlasts its lease.
+    onAll(
+        """
+        docker ps -qf name=db_db | grep . || exit 0
+        mkdir -p /run/systemd/system/skepd.service.d; cd /run/systemd/system/skepd.service.d
+        printf '[Service]\\nExecStartPre=sleep 16\\n' > slow.conf
+        """);
 
     upgradeAllHostsTo(NextRelease.VERSION);
+
+    onAll("rm -f /run/systemd/system/skepd.service.d/slow.conf; systemctl daemon-reload");
   }
 
   @Test

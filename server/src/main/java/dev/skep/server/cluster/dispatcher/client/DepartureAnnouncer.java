@@ -4,6 +4,7 @@ import dev.skep.api.model.Node.Departure;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.DepartureAck;
 import dev.skep.api.wire.agent.SessionMessage.DepartureNotice;
+import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +35,7 @@ final class DepartureAnnouncer {
   private final LongSupplier nanoTime;
   private final CountDownLatch complete = new CountDownLatch(1);
   private volatile long lastResponseNanos;
+  private volatile boolean extended;
 
   /**
    * Creates an announcer.
@@ -55,9 +57,14 @@ final class DepartureAnnouncer {
   /** Handles a response of the leader. Can be called from any thread. */
   void onAck(DepartureAck ack) {
     lastResponseNanos = nanoTime.getAsLong();
-    if (ack.complete()) {
+    if (ack.complete() && (extended || !ack.extendsLeases())) {
       complete.countDown();
     }
+  }
+
+  /** Handles leases that the agent has stored. Can be called from any thread. */
+  void onGrant(LeaseGrant grant) {
+    extended = grant.extension() != null;
   }
 
   /** Blocks until the leader allows the exit, and returns false if a timeout expires first. */

@@ -482,8 +482,11 @@ public final class SessionClient implements AutoCloseable {
           agent.onAcknowledged(number);
           unacknowledgedReport = number >= unacknowledgedReport ? 0 : unacknowledgedReport;
         }
-        case LeaseGrant _,
-            UnusedImages _,
+        case LeaseGrant grant -> {
+          agent.onResponse(grant);
+          Optional.ofNullable(departure).ifPresent(announcer -> announcer.onGrant(grant));
+        }
+        case UnusedImages _,
             SessionMessage.ImageFetchResult _,
             SessionMessage.ImageFetchStatus _,
             RequestedPulls _,

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.wire.agent.SessionMessage.DepartureAck;
+import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,12 +17,12 @@ import org.junit.jupiter.api.Test;
 class DepartureAnnouncerTest {
   private static final Duration STEP = Duration.ofSeconds(5);
 
+  private final AtomicReference<DepartureAnnouncer> announcer = new AtomicReference<>();
   private Duration elapsed = Duration.ZERO;
 
   /** Announces a departure. Each notice takes one step, and gets the response for that time. */
   private boolean announce(Kind kind, Function<Duration, @Nullable DepartureAck> leader)
       throws InterruptedException {
-    AtomicReference<DepartureAnnouncer> announcer = new AtomicReference<>();
     announcer.set(
         new DepartureAnnouncer(
             kind,
@@ -63,5 +65,18 @@ class DepartureAnnouncerTest {
   void restartWaitsOnlyBriefly() throws InterruptedException {
     assertThat(announce(Kind.RESTART, _ -> new DepartureAck(false))).isFalse();
     assertThat(elapsed).hasSeconds(15);
+  }
+
+  @Test
+  void restartWaitsForTheExtendedLeases() throws InterruptedException {
+    Function<Duration, @Nullable DepartureAck> leader =
+        time -> {
+          Duration extension = time.toSeconds() < 10 ? null : Duration.ofMinutes(1);
+          Objects.requireNonNull(announcer.get()).onGrant(new LeaseGrant(1, List.of(), extension));
+          return new DepartureAck(true, true);
+        };
+
+    assertThat(announce(Kind.RESTART, leader)).isTrue();
+    assertThat(elapsed).hasSeconds(10);
   }
 }

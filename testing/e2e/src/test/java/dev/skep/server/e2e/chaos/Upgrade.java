@@ -95,10 +95,13 @@ final class Upgrade {
       cluster.hosts().stream()
           .filter(it -> !early.contains(it))
           .forEach(it -> install(it, current));
-      Host downgraded = cluster.leader();
-      install(downgraded, previous);
-      install(downgraded, current);
-      finalizeUpgrade(downgraded);
+      // The journal is a singleton, and its node has not restarted since the failover.
+      Host manager = cluster.leader();
+      for (Host host : Stream.of(manager, workload.journal().primary()).distinct().toList()) {
+        install(host, previous);
+        install(host, current);
+      }
+      finalizeUpgrade(manager);
       useFeatures();
       workload.collectRuns();
       workload.orders().collect();
