@@ -1,5 +1,6 @@
 package dev.skep.controllers.alert;
 
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState.Cause;
@@ -59,14 +60,20 @@ record AlertFormatter(ProblemIndex index) {
             .flatMap(key -> index.of(key).stream())
             .toList();
     String outcome = owner.isEmpty() ? " was removed" : " has recovered from " + first.reason();
+    String summary =
+        index.of(ProblemIndex.key(first)).stream()
+            .filter(it -> it.health().is(HealthView.DEGRADED))
+            .findFirst()
+            .map(it ->
+                " is still degraded (%s), but no longer because of %s"
+                    .formatted(it.health().reason(), first.reason()))
+            .orElse(outcome + (remaining.isEmpty() ? "" : ", but other problems remain"));
     return new AlertMessage(
         id,
         AlertMessage.Status.RESOLVED,
         index.now(),
         first.reason(),
-        label(first.kind(), first.name())
-            + outcome
-            + (remaining.isEmpty() ? "" : ", but other problems remain"),
+        label(first.kind(), first.name()) + summary,
         details(
             remaining.stream()
                 .map(it ->

@@ -221,10 +221,22 @@ public final class AlertPlanner {
     for (ProblemGroup group : groups.values()) {
       if (AlertTimers.isDue(causeOf(group).timer(), delay(group, recovering), now)
           && outbox.makeRoom()) {
-        open(group, recovering);
-        recovering.addAll(causeOf(group).affected());
+        ProblemGroup root = rootOf(group, recovering);
+        open(root, recovering);
+        recovering.addAll(causeOf(root).affected());
       }
     }
+  }
+
+  /** Returns the first of the pending causes that share an alert, which need not be the oldest. */
+  private ProblemGroup rootOf(ProblemGroup due, Set<String> recovering) {
+    Set<String> tags = due.tags(index);
+    return groups.values().stream()
+        .filter(it -> !causeOf(it).hasAlert())
+        .filter(it -> delay(it, recovering).equals(delay(due, recovering)))
+        .filter(it -> !Collections.disjoint(tags, it.tags(index)))
+        .findFirst()
+        .orElse(due);
   }
 
   private Duration delay(ProblemGroup group, Set<String> recovering) {

@@ -140,7 +140,7 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
         });
     switch (problems.getFirst().health().knownReason()) {
       case DISK_FULL -> tags.add(HealthReason.DISK_PRESSURE.wireName());
-      case PROXY_UNAVAILABLE, PROXY_DEGRADED ->
+      case PROXY_UNAVAILABLE, PROXY_DEGRADED, HOLDER_DEGRADED ->
           index
               .state()
               .serviceByName(ProxyService.NAME)

@@ -14,6 +14,7 @@ import static dev.skep.api.model.HealthReason.STARTING;
 import static dev.skep.api.model.HealthReason.VOLUME_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState;
@@ -215,7 +216,29 @@ class AlertPlannerTest {
     assertThat(run(600, fail("c"))).containsExactly("FIRING Down");
     cluster.node("c", Node.State.READY);
     assertThat(run(70, setting)).containsExactly("RESOLVED Down");
-    assertThat(received.getLast().summary()).endsWith("other problems remain");
+    assertThat(received.getLast().summary())
+        .isEqualTo("node c is still degraded (EngineSetting), but no longer because of Down");
+  }
+
+  @Test
+  void alertNamesTheCauseEvenIfAnEffectIsOlder() {
+    cluster.service("migrate", 1, SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "press")));
+    Problem waiting = service("blog", HealthReason.DEPENDENCY_FAILED);
+    run(40, waiting);
+
+    assertThat(run(600, service("migrate", HealthReason.JOB_FAILED), waiting))
+        .containsExactly("FIRING JobFailed");
+    assertThat(run(70)).containsExactly("RESOLVED JobFailed");
+  }
+
+  @Test
+  void proxyAndTheAddressThatNeedsItShareAnAlert() {
+    cluster.service(ProxyService.NAME, 1);
+    Problem proxy = service(ProxyService.NAME, IMAGE_ERROR);
+    run(10, proxy);
+
+    assertThat(run(600, proxy, degraded("floatingaddress", "public", HealthReason.HOLDER_DEGRADED)))
+        .containsExactly("FIRING ImageError");
   }
 
   @ParameterizedTest

@@ -57,6 +57,7 @@ public final class StatusViews {
           // A lost image affects only future tasks, and one prune can affect many services.
           .thenComparing(problem -> problem.health().is(HealthReason.IMAGE_LOST))
           .thenComparingInt(problem -> KINDS.indexOf(problem.kind()))
+          .thenComparing(problem -> problem.health().is(HealthReason.DEPENDENCY_FAILED))
           .thenComparing(Problem::name);
 
   private StatusViews() {}
