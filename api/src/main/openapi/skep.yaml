@@ -433,6 +433,10 @@ paths:
           in: query
           description: Whether to restore even if a manager in the backup is still running.
           schema: { type: boolean }
+        - name: test
+          in: query
+          description: Whether to delete the notifications, suspend the Git sources, and drain this node by default.
+          schema: { type: boolean }
       requestBody:
         required: true
         description: The decrypted content of a backup file.
@@ -7283,7 +7287,7 @@ components:
     RestoreView:
       description: The result of restoring a cluster from a backup.
       type: object
-      required: [nodeId, address, awaitedNodes, autolock]
+      required: [nodeId, address, awaitedNodes, autolock, suspendedBackups]
       properties:
         nodeId:
           type: string
@@ -7300,6 +7304,11 @@ components:
         autolock:
           type: boolean
           description: Whether the manager needs the unlock key after a restart.
+        suspendedBackups:
+          type: array
+          items:
+            type: string
+          description: The names of the backups whose schedules wait for a run on request.
     RouteTrafficView:
       description: The leader's latest measurement of the routes.
       type: object

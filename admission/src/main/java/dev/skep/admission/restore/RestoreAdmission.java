@@ -15,9 +15,12 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -33,6 +36,7 @@ import dev.skep.api.state.Snapshot;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.VolumeBinding;
 import java.time.Duration;
@@ -44,6 +48,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,10 +128,27 @@ public final class RestoreAdmission {
     List<Node> previous =
         backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
     restore.restrictFloatingAddresses();
+    restore.suspendBackups();
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
     restore.awaitManager(loss.deadline(), manager.id());
     if (previous.size() == 1) {
       restore.replace(previous.getFirst(), manager.id());
+    }
+    return restore.state;
+  }
+
+  /**
+   * Returns a restored state for a test, which must not report on behalf of the original cluster.
+   * It has no notifications, and its Git sources neither sync nor report commit statuses.
+   */
+  public static ClusterState isolate(ClusterState restored, Request request) {
+    RestoreAdmission restore = new RestoreAdmission(restored, request);
+    for (Resource notification : restored.resources(Kind.NOTIFICATION).toList()) {
+      restore.write(tx -> tx.delete(notification));
+    }
+    for (GitSource source : restored.gitSources().toList()) {
+      GitSourceSpec spec = source.spec().withSuspend(true).withReportStatus(null);
+      restore.write(tx -> tx.update(source, source.reconfigure(spec)));
     }
     return restore.state;
   }
@@ -299,6 +321,13 @@ public final class RestoreAdmission {
     }
   }
 
+  private void suspendBackups() {
+    for (ScheduledBackup backup :
+        state.backups().sorted(Comparator.comparing(ScheduledBackup::id)).toList()) {
+      apply((_, step) -> BackupAdmission.suspendAfterRestore(step, backup));
+    }
+  }
+
   private void awaitNodes(Loss loss) {
     String message =
         "waiting until %s for the node to reconnect%s"
@@ -345,6 +374,14 @@ public final class RestoreAdmission {
           node,
           node.withMeta(node.meta().withLabels(previous.meta().labels()))
               .withDedicated(previous.dedicated()));
+      return tx.build();
+    });
+  }
+
+  private void write(Consumer<TransactionBuilder> change) {
+    apply((_, step) -> {
+      TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+      change.accept(tx);
       return tx.build();
     });
   }

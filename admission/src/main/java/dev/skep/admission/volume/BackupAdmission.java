@@ -53,7 +53,10 @@ public final class BackupAdmission {
     return state.backups().filter(backup -> backup.operations().contains(operation)).findAny();
   }
 
-  /** Queues a run, even if the schedule is suspended. Rejects it if another one is unfinished. */
+  /**
+   * Queues a run, even if the schedule is suspended. Rejects it if another one is unfinished. The
+   * request also resumes the schedules after {@link #suspendAfterRestore}.
+   */
   public static AdmittedRequest run(ClusterState state, Request request, String reference) {
     return run(state, request, reference, false);
   }
@@ -77,7 +80,7 @@ public final class BackupAdmission {
           EventReason.BACKUP_REQUESTED,
           "requested run " + history.runs().getLast().number());
     }
-    ScheduledBackup after = backup.withHistory(history);
+    ScheduledBackup after = setSuspended(backup.withHistory(history), false, request);
     if (ignoreBudget) {
       Run run = unfinished(history).orElseThrow();
       after = after.withMeta(BudgetOverride.grant(backup.meta(), backup.idOf(run)));
@@ -85,6 +88,30 @@ public final class BackupAdmission {
     }
     tx.update(backup, after);
     return tx.build();
+  }
+
+  /**
+   * Suspends a backup's schedules until a run is requested. The original cluster may still use the
+   * repository, in which the snapshots of a restored copy would displace its own.
+   */
+  public static AdmittedRequest suspendAfterRestore(Request request, ScheduledBackup backup) {
+    TransactionBuilder tx = builder(request);
+    tx.update(backup, setSuspended(backup, true, request));
+    return tx.build();
+  }
+
+  /** Unlike the manifest's {@code suspend}, this flag is not reset by an apply or a Git source. */
+  private static ScheduledBackup setSuspended(
+      ScheduledBackup backup, boolean suspended, Request request) {
+    UnaryOperator<JobHistory> set =
+        history ->
+            history.suspended() == suspended
+                ? history
+                : history.withSuspended(suspended).withHandledUntil(request.receivedAt());
+    Verification verification = backup.verification();
+    return backup
+        .withHistory(set.apply(backup.history()))
+        .withVerification(verification.withHistory(set.apply(verification.history())));
   }
 
   /** Queues a verification. Rejects it if another one is unfinished, or there is no snapshot. */

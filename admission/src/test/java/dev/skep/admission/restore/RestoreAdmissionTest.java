@@ -6,23 +6,30 @@ import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Notification;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.StatusReporting;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.DueTimes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -235,5 +242,77 @@ class RestoreAdmissionTest {
 
     assertThat(restored.move()).isNull();
     assertThat(restored.node()).isEqualTo(Samples.id("w1"));
+  }
+
+  private ScheduledBackup scheduleBackup() {
+    ScheduledBackup backup = Samples.backup("nightly", "data");
+    backup =
+        backup.withSpec(backup.spec().withSchedule("0 * * * *").withVerifySchedule("0 0 * * *"));
+    fixture.and(List.of(new Mutation.Put(backup)));
+    return backup;
+  }
+
+  @Test
+  void backupSchedulesWaitForARunOnRequest() {
+    Id id = scheduleBackup().id();
+
+    ClusterState state = restoreOn("new", "10.0.0.9");
+
+    ScheduledBackup restored = state.backup(id).orElseThrow();
+    assertThat(DueTimes.advance(restored.history(), restored.spec().job(), now).history().runs())
+        .isEmpty();
+    assertThat(restored.verification().history().suspended()).isTrue();
+
+    Request request = new Request(Samples.id("run"), now, "admin");
+    ScheduledBackup resumed =
+        state
+            .apply(new LogEntry(BackupAdmission.run(state, request, "nightly").transaction(), now))
+            .state()
+            .backup(id)
+            .orElseThrow();
+
+    DueTimes due = DueTimes.advance(resumed.history(), resumed.spec().job(), now);
+    assertThat(due.next()).isPresent();
+    assertThat(due.skipped()).isEmpty();
+    assertThat(resumed.verification().history().suspended()).isFalse();
+  }
+
+  @Test
+  void forcedClusterKeepsItsBackupSchedules() {
+    Id id = scheduleBackup().id();
+
+    assertThat(forceOnM1().backup(id).orElseThrow().history().suspended()).isFalse();
+  }
+
+  @Test
+  void testRestoreNeitherNotifiesNorReportsToGit() {
+    GitSource source = Samples.source("prod");
+    Notification notification =
+        new Notification(
+            Metadata.of(Samples.id("ops"), "ops", Map.of()),
+            new Notification.Spec(
+                "https://example.com", List.of(), List.of(), List.of(), "", Map.of(), "", ""),
+            0,
+            "");
+    fixture.and(
+        List.of(
+            new Mutation.Put(
+                source.withSpec(
+                    source
+                        .spec()
+                        .withReportStatus(
+                            new StatusReporting(
+                                StatusReporting.Provider.GITEA, "token", "", "", "")))),
+            new Mutation.Put(notification)));
+    ClusterState restored = restoreOn("new", "10.0.0.9");
+    assertThat(restored.count(Kind.NOTIFICATION)).isOne();
+
+    ClusterState state =
+        RestoreAdmission.isolate(restored, new Request(Samples.id("restore"), now, "restore"));
+
+    assertThat(state.count(Kind.NOTIFICATION)).isZero();
+    assertThat(state.gitSources())
+        .singleElement()
+        .matches(it -> it.spec().suspend() && it.spec().reportStatus() == null);
   }
 }

@@ -30,6 +30,7 @@ final class BackupHealth {
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
         .or(() -> findExpiry(state, backup))
         .or(() -> findLostVolume(state, backup))
+        .or(() -> findUnconfirmedRestore(backup, retry))
         .or(() -> findFailure(backup.history(), HealthReason.BACKUP_FAILED, "run", retry))
         .or(() ->
             findFailure(
@@ -59,6 +60,17 @@ final class BackupHealth {
                 reason,
                 "%s %d failed%s: %s".formatted(noun, run.number(), remedy, run.message()),
                 Objects.requireNonNull(run.finishedAt())));
+  }
+
+  private static Optional<HealthView> findUnconfirmedRestore(ScheduledBackup backup, String run) {
+    return backup.history().suspended() && backup.spec().job().schedule().isPresent()
+        ? Optional.of(
+            HealthView.degraded(
+                HealthReason.RESTORE_UNCONFIRMED,
+                "the schedule is suspended since the cluster was restored; if this cluster replaces the original one, resume it with '%s', and otherwise delete the backup"
+                    .formatted(run),
+                backup.history().handledUntil()))
+        : Optional.empty();
   }
 
   /** Earlier failures no longer count if there is nothing to save, because no run can follow. */

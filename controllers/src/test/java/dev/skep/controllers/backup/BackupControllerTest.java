@@ -45,6 +45,17 @@ class BackupControllerTest {
   }
 
   @Test
+  void scheduleThatARestoreSuspendedStartsNoRunAndIsDegraded() {
+    removeSecretReferences();
+    backups.configure(spec -> spec.withSchedule("0 * * * *"));
+    backups.change(backup -> backup.withHistory(backup.history().withSuspended(true)));
+    cluster.settleAfter(Duration.ofHours(3));
+
+    assertThat(backups.backup().history().runs()).isEmpty();
+    assertThat(condition()).isEqualTo("Degraded RestoreUnconfirmed");
+  }
+
+  @Test
   void runStartsWhenAnotherRunOnItsRepositoryTimesOut() {
     ScheduledBackup other =
         Samples.backup("other", "data").withHistory(JobHistory.EMPTY.enqueue(null));

@@ -48,19 +48,22 @@ final class BackupUpload {
   }
 
   private static RestoreRequest parse(RequestContext context) {
+    boolean test = context.isSet("test");
+    String availability = context.queryParam("availability").orElse("");
     InitRequest node =
         InitRequest.defaults()
             .withAdvertiseAddress(context.queryParam("advertiseAddress").orElse(""))
             .withListenAddress(context.queryParam("listenAddress").orElse(""))
             .withDataPathAddress(context.queryParam("dataPathAddress").orElse(""))
             .withAvailability(
-                EnumParser.parseAvailability(context.queryParam("availability").orElse("")));
+                EnumParser.parseAvailability(
+                    test && availability.isEmpty() ? "drain" : availability));
     Duration timeout =
         context
             .queryParam("reconnectSeconds")
             .map(BackupUpload::parseSeconds)
             .orElse(DEFAULT_RECONNECT_TIMEOUT);
-    return new RestoreRequest(node, timeout, context.force());
+    return new RestoreRequest(node, timeout, context.force(), test);
   }
 
   private static Duration parseSeconds(String text) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -117,6 +118,19 @@ class CliBackupTest {
     assertThat(cli.manager().restored().state().resources(Kind.BLOB))
         .isNotEmpty()
         .containsExactlyInAnyOrderElementsOf(blobs);
+  }
+
+  @Test
+  void testRestoreDrainsTheNodeAndDoesNotAskForTheWorkers() throws IOException {
+    createBackup();
+    cli.runOk("swarm", "leave", "--force");
+
+    assertThat(cli.runOk("cluster", "restore", "--test", "-i", "key", "backup"))
+        .contains("This is a test")
+        .doesNotContain("skep swarm reconnect");
+    assertThat(cli.manager().restoreRequest().test()).isTrue();
+    assertThat(cli.manager().restoreRequest().node().availability())
+        .isEqualTo(Node.Availability.DRAIN);
   }
 
   @Test

@@ -143,6 +143,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private volatile Duration skipped = Duration.ZERO;
   private final CompletableFuture<Backup> restored = new CompletableFuture<>();
+  private final CompletableFuture<RestoreRequest> restoreRequest = new CompletableFuture<>();
   private final InstantSource clock = () -> Instant.now().plus(skipped);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
   private final Store store;
@@ -784,7 +785,12 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     }
     unavailableReason = null;
     restored.complete(backup);
+    restoreRequest.complete(request);
     return CompletableFuture.completedStage(SELF);
+  }
+
+  RestoreRequest restoreRequest() {
+    return restoreRequest.resultNow();
   }
 
   /** Returns the backup that this node was restored from. The store ignores its content. */

@@ -11,10 +11,16 @@ import java.util.List;
  * @param awaitedNodes the hostnames of the workers whose tasks are not replaced until the reconnect
  *     timeout expires
  * @param autolock whether the manager needs the unlock key after a restart
+ * @param suspendedBackups the names of the backups whose schedules wait for a run on request
  */
 public record RestoreView(
-    String nodeId, String address, List<String> awaitedNodes, boolean autolock) {
+    String nodeId,
+    String address,
+    List<String> awaitedNodes,
+    boolean autolock,
+    List<String> suspendedBackups) {
   public RestoreView {
     awaitedNodes = Immutable.list(awaitedNodes);
+    suspendedBackups = Immutable.list(suspendedBackups);
   }
 }

@@ -253,17 +253,24 @@ public final class BackupCommands extends CommandGroup {
     @Option(names = "--force", description = "Restore even if a previous manager is still running")
     private boolean force;
 
+    @Option(
+        names = "--test",
+        description =
+            "Restore a copy that is drained, sends no notifications, and does not sync with Git")
+    private boolean test;
+
     @Override
     public Integer call() throws IOException {
       String path =
-          "/backup?advertiseAddress=%s&listenAddress=%s&dataPathAddress=%s&availability=%s&reconnectSeconds=%s&force=%s"
+          "/backup?advertiseAddress=%s&listenAddress=%s&dataPathAddress=%s&availability=%s&reconnectSeconds=%s&force=%s&test=%s"
               .formatted(
                   DaemonClient.encode(node.advertise()),
                   DaemonClient.encode(node.listen()),
                   DaemonClient.encode(node.dataPath()),
                   DaemonClient.encode(node.availability()),
                   reconnectTimeout.toSeconds(),
-                  force);
+                  force,
+                  test);
       try (InputStream content = file.open(invocation())) {
         printResult(RecordMapper.read(nodeClient().upload(path, content), RestoreView.class));
       }
@@ -272,6 +279,11 @@ public final class BackupCommands extends CommandGroup {
 
     private void printResult(RestoreView result) {
       println("Cluster restored: current node (" + result.nodeId() + ") is now a manager.\n");
+      if (test) {
+        println("This is a test. Do not reconnect the nodes of the original cluster to it.");
+        println("To end the test, run 'skep swarm leave --force' on this node.");
+        return;
+      }
       if (!result.awaitedNodes().isEmpty()) {
         println("Waiting for these workers: " + String.join(", ", result.awaitedNodes()));
         println("Unless this node has a previous manager's address, run this command on each:\n");
@@ -282,6 +294,11 @@ public final class BackupCommands extends CommandGroup {
             "Autolock is on, with the unlock key that the cluster had at the time of the backup.");
         println("Save that key before skepd restarts. To print it, run:\n");
         println("    skep swarm unlock-key\n");
+      }
+      if (!result.suspendedBackups().isEmpty()) {
+        println("Scheduled backups are suspended. When the volumes are recovered, resume them:\n");
+        result.suspendedBackups().forEach(name -> println("    skep backup run " + name));
+        println("");
       }
       println("Changes made after the backup are lost.");
       println("Revoke any tokens and remove any nodes that you revoked or removed since then.");

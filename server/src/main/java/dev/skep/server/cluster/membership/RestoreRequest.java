@@ -8,5 +8,12 @@ import java.time.Duration;
  * @param node this node's addresses and availability; its other fields are ignored
  * @param reconnectTimeout how long the tasks of workers that have not reconnected are kept
  * @param force whether to restore even if a manager in the backup is still running
+ * @param test whether the cluster is a copy that must not report on behalf of the original
  */
-public record RestoreRequest(InitRequest node, Duration reconnectTimeout, boolean force) {}
+public record RestoreRequest(
+    InitRequest node, Duration reconnectTimeout, boolean force, boolean test) {
+  /** Creates a request for a cluster that replaces the original one. */
+  public RestoreRequest(InitRequest node, Duration reconnectTimeout, boolean force) {
+    this(node, reconnectTimeout, force, false);
+  }
+}

@@ -147,7 +147,8 @@ public final class SwarmOperations {
                     .map(other -> other.meta().name())
                     .sorted()
                     .toList(),
-                backup.cluster().unlockKey() != null));
+                backup.cluster().unlockKey() != null,
+                backup.state().backups().map(it -> it.meta().name()).sorted().toList()));
   }
 
   private static boolean hasTimeToReconnect(Node node, Instant now) {

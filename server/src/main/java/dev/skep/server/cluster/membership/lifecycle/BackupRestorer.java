@@ -64,10 +64,12 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
     Id node = SigningRequest.nodeId(pair.getPublic());
     ClusterKey key = clusterKey();
     Credentials credentials = issueCredentials(node, pair, key, record);
-    ClusterState state =
+    Request step =
+        new Request(Id.random(environment.random()), environment.clock().instant(), "restore");
+    ClusterState restored =
         RestoreAdmission.restore(
             backup,
-            new Request(Id.random(environment.random()), environment.clock().instant(), "restore"),
+            step,
             new NewNode(
                 node,
                 Node.Role.MANAGER,
@@ -75,6 +77,7 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
                 environment.host().descriptionWithNetwork(),
                 Optional.of(new Node.Manager(record.apiAddress(), record.raftAddress()))),
             request.reconnectTimeout());
+    ClusterState state = request.test() ? RestoreAdmission.isolate(restored, step) : restored;
     files.create(
         record.withManagers(List.of(new ManagerAddress(node, record.apiAddress()))),
         credentials,
