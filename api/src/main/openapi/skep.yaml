@@ -437,6 +437,10 @@ paths:
           in: query
           description: Whether to delete the notifications, suspend the Git sources, and drain this node by default.
           schema: { type: boolean }
+        - name: keepTokens
+          in: query
+          description: Whether the backup's tokens, sessions, and join tokens stay valid.
+          schema: { type: boolean }
       requestBody:
         required: true
         description: The decrypted content of a backup file.

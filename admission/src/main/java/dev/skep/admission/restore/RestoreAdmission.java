@@ -24,6 +24,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Backup;
@@ -37,6 +38,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.VolumeBinding;
 import java.time.Duration;
@@ -49,6 +51,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,6 +136,27 @@ public final class RestoreAdmission {
     restore.awaitManager(loss.deadline(), manager.id());
     if (previous.size() == 1) {
       restore.replace(previous.getFirst(), manager.id());
+    }
+    return restore.state;
+  }
+
+  /**
+   * Returns a restored state that accepts none of the backup's tokens, sessions and join tokens,
+   * because a lost commit may have revoked any of them. A token expires instead of being deleted,
+   * so that an administrator can see which ones to create again.
+   *
+   * @param joinSecrets creates the secret of a new join token
+   */
+  public static ClusterState invalidateTokens(
+      ClusterState restored, Request request, Supplier<SealedValue> joinSecrets) {
+    RestoreAdmission restore = new RestoreAdmission(restored, request);
+    for (Token token : restored.tokens().toList()) {
+      // This host's clock may be ahead, so its time could make the token valid again later.
+      restore.write(tx -> tx.update(token, token.withExpiresAt(token.meta().createdAt())));
+    }
+    for (Node.Role role : Node.Role.values()) {
+      restore.apply(
+          (state, step) -> ManagerAdmission.rotateJoinToken(state, step, role, joinSecrets.get()));
     }
     return restore.state;
   }

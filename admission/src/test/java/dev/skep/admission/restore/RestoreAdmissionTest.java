@@ -6,8 +6,12 @@ import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.node.NewNode;
+import dev.skep.admission.token.TokenAdmission;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.access.Tokens;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.JobHistory;
@@ -18,6 +22,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.StatusReporting;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeRestore;
@@ -28,6 +33,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.DueTimes;
 import java.time.Duration;
@@ -314,5 +320,24 @@ class RestoreAdmissionTest {
     assertThat(state.gitSources())
         .singleElement()
         .matches(it -> it.spec().suspend() && it.spec().reportStatus() == null);
+  }
+
+  @Test
+  void tokensOfTheBackupExpireAndCanBeCreatedAgain() {
+    Metadata meta = Metadata.of(Samples.id("ci"), "ci", Map.of());
+    fixture.and(List.of(new Mutation.Put(new Token(meta, Access.ADMIN, "hash", "", "root", null))));
+    Request request = new Request(Samples.id("restore"), now, "restore");
+    SealedValue secret = Samples.encrypted("new join secret");
+
+    ClusterState state =
+        RestoreAdmission.invalidateTokens(restoreOn("new", "10.0.0.9"), request, () -> secret);
+
+    assertThat(Tokens.isValid(state, state.token(meta.id()).orElseThrow(), fixture.state().time()))
+        .isFalse();
+    Cluster.Trust trust = state.cluster().orElseThrow().trust();
+    assertThat(List.of(trust.managerSecret(), trust.workerSecret())).containsOnly(secret);
+    TokenAdmission.NewToken successor =
+        new TokenAdmission.NewToken(NEW, "ci", Access.ADMIN, "other", "", Duration.ZERO);
+    assertThat(TokenAdmission.create(state, request, successor).changed()).hasSize(2);
   }
 }

@@ -63,7 +63,7 @@ final class BackupUpload {
             .queryParam("reconnectSeconds")
             .map(BackupUpload::parseSeconds)
             .orElse(DEFAULT_RECONNECT_TIMEOUT);
-    return new RestoreRequest(node, timeout, context.force(), test);
+    return new RestoreRequest(node, timeout, context.force(), test, context.isSet("keepTokens"));
   }
 
   private static Duration parseSeconds(String text) {

@@ -114,7 +114,8 @@ class CliBackupTest {
     cli.runOk("swarm", "leave", "--force");
 
     assertThat(cli.runOk("backup", "restore", "-i", "key", "backup"))
-        .contains("is now a manager", "skep swarm unlock-key");
+        .contains("is now a manager", "skep swarm unlock-key", "All tokens have expired");
+    assertThat(cli.manager().restoreRequest().keepTokens()).isFalse();
     assertThat(cli.manager().restored().state().resources(Kind.BLOB))
         .isNotEmpty()
         .containsExactlyInAnyOrderElementsOf(blobs);
@@ -131,6 +132,16 @@ class CliBackupTest {
     assertThat(cli.manager().restoreRequest().test()).isTrue();
     assertThat(cli.manager().restoreRequest().node().availability())
         .isEqualTo(Node.Availability.DRAIN);
+  }
+
+  @Test
+  void restoreKeepsTheTokensOnRequest() throws IOException {
+    createBackup();
+    cli.runOk("swarm", "leave", "--force");
+
+    assertThat(cli.runOk("cluster", "restore", "--keep-tokens", "-i", "key", "backup"))
+        .contains("Revoke any tokens");
+    assertThat(cli.manager().restoreRequest().keepTokens()).isTrue();
   }
 
   @Test

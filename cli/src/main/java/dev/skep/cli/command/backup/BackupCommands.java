@@ -259,10 +259,16 @@ public final class BackupCommands extends CommandGroup {
             "Restore a copy that is drained, sends no notifications, and does not sync with Git")
     private boolean test;
 
+    @Option(
+        names = "--keep-tokens",
+        description =
+            "Accept the backup's tokens and sessions, including those that were revoked since")
+    private boolean keepTokens;
+
     @Override
     public Integer call() throws IOException {
       String path =
-          "/backup?advertiseAddress=%s&listenAddress=%s&dataPathAddress=%s&availability=%s&reconnectSeconds=%s&force=%s&test=%s"
+          "/backup?advertiseAddress=%s&listenAddress=%s&dataPathAddress=%s&availability=%s&reconnectSeconds=%s&force=%s&test=%s&keepTokens=%s"
               .formatted(
                   DaemonClient.encode(node.advertise()),
                   DaemonClient.encode(node.listen()),
@@ -270,7 +276,8 @@ public final class BackupCommands extends CommandGroup {
                   DaemonClient.encode(node.availability()),
                   reconnectTimeout.toSeconds(),
                   force,
-                  test);
+                  test,
+                  keepTokens);
       try (InputStream content = file.open(invocation())) {
         printResult(RecordMapper.read(nodeClient().upload(path, content), RestoreView.class));
       }
@@ -301,7 +308,12 @@ public final class BackupCommands extends CommandGroup {
         println("");
       }
       println("Changes made after the backup are lost.");
-      println("Revoke any tokens and remove any nodes that you revoked or removed since then.");
+      println(
+          keepTokens
+              ? "Revoke any tokens that you revoked since then."
+              : "All tokens have expired, and the join tokens are new. Create the tokens that you"
+                  + " need again; 'skep token ls' lists them.");
+      println("Remove any nodes that you removed since then.");
       println("Before you deploy, join any nodes again that you added since then.");
     }
   }

@@ -9,11 +9,12 @@ import java.time.Duration;
  * @param reconnectTimeout how long the tasks of workers that have not reconnected are kept
  * @param force whether to restore even if a manager in the backup is still running
  * @param test whether the cluster is a copy that must not report on behalf of the original
+ * @param keepTokens whether the backup's tokens, sessions and join tokens stay valid
  */
 public record RestoreRequest(
-    InitRequest node, Duration reconnectTimeout, boolean force, boolean test) {
+    InitRequest node, Duration reconnectTimeout, boolean force, boolean test, boolean keepTokens) {
   /** Creates a request for a cluster that replaces the original one. */
   public RestoreRequest(InitRequest node, Duration reconnectTimeout, boolean force) {
-    this(node, reconnectTimeout, force, false);
+    this(node, reconnectTimeout, force, false, false);
   }
 }

@@ -38,6 +38,7 @@ class BackupRestoreIT {
     String backup = files.resolve("backup").toString();
     String recipient = skep(old, "backup", "keygen", "-o", key).orThrow().text();
     skep(old, "backup", "create", "-r", recipient, "-o", backup).orThrow();
+    String oldToken = skep(old, "swarm", "join-token", "-q", "worker").orThrow().text();
     cluster.daemon(old).kill();
     old.exec("rm", "-r", old.directory().resolve("skep/member").toString()).orThrow();
 
@@ -54,6 +55,7 @@ class BackupRestoreIT {
 
     cluster.startDaemon(old);
     String token = skep(replacement, "swarm", "join-token", "-q", "worker").orThrow().text();
+    assertThat(token).isNotEqualTo(oldToken);
     skep(old, "swarm", "join", "--token", token, replacement.address()).orThrow();
     cluster.await(
         "the old host to replace its container",

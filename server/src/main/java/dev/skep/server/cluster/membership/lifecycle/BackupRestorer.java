@@ -28,6 +28,7 @@ import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.pki.SigningRequest;
+import dev.skep.server.cluster.pki.SwarmJoinToken;
 import dev.skep.store.atomix.StoreImport;
 import java.io.IOException;
 import java.security.KeyPair;
@@ -77,6 +78,12 @@ record BackupRestorer(NodeEnvironment environment, MemberFiles files, Backup bac
                 environment.host().descriptionWithNetwork(),
                 Optional.of(new Node.Manager(record.apiAddress(), record.raftAddress()))),
             request.reconnectTimeout());
+    if (!request.keepTokens()) {
+      EnvelopeCipher cipher = new EnvelopeCipher(key, environment.random());
+      restored =
+          RestoreAdmission.invalidateTokens(
+              restored, step, () -> cipher.encrypt(SwarmJoinToken.newSecret(environment.random())));
+    }
     ClusterState state = request.test() ? RestoreAdmission.isolate(restored, step) : restored;
     files.create(
         record.withManagers(List.of(new ManagerAddress(node, record.apiAddress()))),
