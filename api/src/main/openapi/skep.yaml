@@ -1180,9 +1180,32 @@ paths:
       description: The stream is the same as for `POST /containers/{id}/attach` in the Docker Engine API.
       parameters:
         - $ref: "#/components/parameters/TaskId"
+        - name: framed
+          in: query
+          description: Whether the input has frames, as for `POST /node/containers/{container}/attach`.
+          schema: { type: boolean }
       responses:
         "200":
           description: The connection is now a bidirectional stream.
+        default: { $ref: "#/components/responses/Error" }
+  /node/containers/{container}/attach:
+    post:
+      tags: [containers]
+      operationId: attachLocalContainer
+      summary: Attach to a container on this node
+      description: >-
+        Also available on workers. The input consists of frames, each of which starts with its length as a big-endian
+        32-bit number. An empty frame ends the input. If the connection closes after some data and before that frame,
+        the container is killed without seeing the end of its input.
+      parameters:
+        - name: container
+          in: path
+          required: true
+          description: The container's ID.
+          schema: { type: string }
+      responses:
+        "101":
+          description: The connection was upgraded to a bidirectional stream.
         default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/process/resize:
     post:

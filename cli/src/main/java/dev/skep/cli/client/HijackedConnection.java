@@ -3,6 +3,7 @@ package dev.skep.cli.client;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 
 /**
  * A hijacked HTTP connection that carries a raw bidirectional stream through the daemon. One thread
@@ -36,11 +37,26 @@ public final class HijackedConnection implements Closeable {
     for (int count = source.read(buffer); count >= 0; count = source.read(buffer)) {
       channel.send(buffer, count);
     }
+    channel.shutdownOutput();
+  }
+
+  /**
+   * Like {@link #sendAll}, but each part starts with its length. An empty part marks the end, so
+   * that the receiver can distinguish it from a lost connection.
+   */
+  public void sendFrames(InputStream source) throws IOException {
+    ByteBuffer frame = ByteBuffer.allocate(DaemonChannel.BUFFER_BYTES);
+    int count;
+    do {
+      count =
+          Math.max(0, source.read(frame.array(), Integer.BYTES, frame.capacity() - Integer.BYTES));
+      channel.send(frame.putInt(0, count).array(), Integer.BYTES + count);
+    } while (count > 0);
     sentAll = true;
     channel.shutdownOutput();
   }
 
-  /** Returns whether {@link #sendAll} has reached the end of its stream. */
+  /** Returns whether {@link #sendFrames} has reached the end of its stream. */
   public boolean hasSentAll() {
     return sentAll;
   }

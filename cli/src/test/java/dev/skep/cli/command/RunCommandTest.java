@@ -63,7 +63,9 @@ class RunCommandTest {
           .as(waits::err)
           .isEqualTo(3);
 
-      assertThat(daemon.requests()).containsSubsequence("DELETE /services/j", request);
+      assertThat(daemon.requests())
+          .containsSubsequence(
+              "POST /tasks/t/process/attach?framed=true", "DELETE /services/j", request);
       assertThat(daemon.requests().contains("POST /tasks/t/kill")).isEqualTo(ignoresSignal);
     }
   }
@@ -124,7 +126,9 @@ class RunCommandTest {
       assertThat(daemon.requests())
           .anyMatch(request -> request.contains("[\"ls\",\"-l\"],\"input\":false"))
           .containsSubsequence(
-              "POST /tasks/t/process/attach", "POST /tasks/t/start", "DELETE /services/j");
+              "POST /tasks/t/process/attach?framed=false",
+              "POST /tasks/t/start",
+              "DELETE /services/j");
     }
   }
 }

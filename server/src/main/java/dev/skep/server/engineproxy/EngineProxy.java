@@ -1,5 +1,6 @@
 package dev.skep.server.engineproxy;
 
+import dev.skep.server.cluster.tunnel.Tunnel;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,6 +12,7 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.impl.HttpServerConnection;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * Forwards requests unchanged to the local Docker Engine and streams the responses back. It
@@ -56,14 +58,27 @@ public final class EngineProxy implements AutoCloseable {
    * @param uri the URI to send instead of the request's own
    */
   public void forward(HttpServerRequest request, Optional<EngineAddress> address, String uri) {
+    forward(request, address, uri, Tunnel::join);
+  }
+
+  /**
+   * Like {@link #forward(HttpServerRequest, Optional, String)}.
+   *
+   * @param join connects the client to the engine if the request hijacks the connection
+   */
+  public void forward(
+      HttpServerRequest request,
+      Optional<EngineAddress> address,
+      String uri,
+      BiConsumer<ChannelHandlerContext, Channel> join) {
     request.pause();
     ChannelHandlerContext client =
         ((HttpServerConnection) request.connection()).channelHandlerContext();
     EventLoop loop = client.channel().eventLoop();
     if (loop.inEventLoop()) {
-      forward(request, address, uri, client);
+      forward(request, address, uri, join, client);
     } else {
-      loop.execute(() -> forward(request, address, uri, client));
+      loop.execute(() -> forward(request, address, uri, join, client));
     }
   }
 
@@ -85,6 +100,7 @@ public final class EngineProxy implements AutoCloseable {
       HttpServerRequest request,
       Optional<EngineAddress> address,
       String uri,
+      BiConsumer<ChannelHandlerContext, Channel> join,
       ChannelHandlerContext client) {
     if (request.response().closed()) {
       return;
@@ -107,7 +123,7 @@ public final class EngineProxy implements AutoCloseable {
     }
     disableIdleTimeout(client);
     ChannelFuture connectFuture =
-        new UpstreamInitializer(address.get(), request, uri, requirements, client)
+        new UpstreamInitializer(address.get(), request, uri, requirements, client, join)
             .bootstrap()
             .connect();
     Channel channel = connectFuture.channel();

@@ -1,7 +1,6 @@
 package dev.skep.server.engineproxy;
 
 import dev.skep.server.cluster.tunnel.HalfCloseReadHandle;
-import dev.skep.server.cluster.tunnel.Tunnel;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,6 +15,7 @@ import io.netty.handler.codec.http.HttpRequestEncoder;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.http.HttpServerRequest;
+import java.util.function.BiConsumer;
 
 /** Sets up the pipeline of the engine connection for one proxied request. */
 final class UpstreamInitializer extends ChannelInitializer<Channel> {
@@ -32,18 +32,21 @@ final class UpstreamInitializer extends ChannelInitializer<Channel> {
   private final String uri;
   private final ConnectionRequirements requirements;
   private final ChannelHandlerContext client;
+  private final BiConsumer<ChannelHandlerContext, Channel> join;
 
   UpstreamInitializer(
       EngineAddress address,
       HttpServerRequest request,
       String uri,
       ConnectionRequirements requirements,
-      ChannelHandlerContext client) {
+      ChannelHandlerContext client,
+      BiConsumer<ChannelHandlerContext, Channel> join) {
     this.address = address;
     this.request = request;
     this.uri = uri;
     this.requirements = requirements;
     this.client = client;
+    this.join = join;
   }
 
   /**
@@ -88,6 +91,6 @@ final class UpstreamInitializer extends ChannelInitializer<Channel> {
 
   private void join(Channel engine) {
     request.response().closeHandler(null);
-    Tunnel.join(client, engine);
+    join.accept(client, engine);
   }
 }

@@ -22,6 +22,8 @@ import dev.skep.server.ops.containers.TerminalHangup;
 import dev.skep.server.ops.view.TaskViews;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Provides exec, file copy and port forwarding for the containers of tasks, which are identified by
@@ -30,6 +32,8 @@ import java.util.concurrent.CompletionStage;
  * <p>Each action is noted for the audit log, without arguments, environment or file contents.
  */
 public final class ContainerOperations {
+  private static final Logger LOG = LoggerFactory.getLogger(ContainerOperations.class);
+
   private final Authorizer authorizer;
   private final NodeEndpoints endpoints;
   private final TerminalHangup terminalHangup;
@@ -157,6 +161,20 @@ public final class ContainerOperations {
    */
   public void hangUp(String exec) {
     localEngine().ifPresent(engine -> terminalHangup.onDisconnect(engine, exec));
+  }
+
+  /**
+   * Kills a container on this host whose input was cut off. If that fails, the command waits for
+   * more input until its job expires.
+   */
+  public void killAfterLostInput(String container) {
+    localEngine()
+        .ifPresent(engine ->
+            EngineExecClient.kill(engine, container)
+                .exceptionally(failure -> {
+                  LOG.warn("cannot kill container {}: {}", container, failure.getMessage());
+                  return null;
+                }));
   }
 
   /** Authorizes a request to a node's engine, and returns the address of that engine. */

@@ -7,6 +7,7 @@ import static io.vertx.core.http.HttpMethod.PUT;
 
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.RunRequest;
+import dev.skep.server.cluster.tunnel.Tunnel;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.HttpExchanges;
@@ -14,12 +15,15 @@ import dev.skep.server.ops.ContainerOperations;
 import dev.skep.server.ops.containers.EngineExecClient;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 
 /** API routes for one-off tasks, and for exec, file copy and port forwarding in task containers. */
 final class ContainerRoutes {
@@ -72,6 +76,7 @@ final class ContainerRoutes {
             "/tasks/{ref}/process",
             context -> context.ops().containers().inspectProcess(context.ref())),
         new Stream(POST, "/tasks/{ref}/process/attach", ContainerRoutes::attach),
+        new Stream(POST, "/node/containers/{container}/attach", ContainerRoutes::attachLocal),
         new Stream(POST, "/tasks/{ref}/process/resize", ContainerRoutes::resizeProcess),
         new Command(
             POST, "/tasks/{ref}/kill", context -> context.ops().containers().kill(context.ref())),
@@ -113,14 +118,22 @@ final class ContainerRoutes {
     String execId = execId(context);
     Optional<EngineAddress> engine = containers.localEngine();
     HttpExchanges.channel(request).closeFuture().addListener(_ -> containers.hangUp(execId));
-    String path = "/exec/" + execId + "/start";
+    forwardLocally(context, engine, "/exec/" + execId + "/start", Tunnel::join);
+  }
+
+  private static void forwardLocally(
+      RequestContext context,
+      Optional<EngineAddress> engine,
+      String path,
+      BiConsumer<ChannelHandlerContext, Channel> join) {
+    HttpServerRequest request = context.routing().request();
     request.pause();
     engine
         .map(EngineExecClient::versionPrefix)
         .orElse(CompletableFuture.completedStage(""))
         .whenComplete((prefix, failure) -> {
           if (failure == null) {
-            context.proxy().forward(request, engine, prefix + path);
+            context.proxy().forward(request, engine, prefix + path, join);
           } else {
             context.routing().fail(failure);
           }
@@ -134,10 +147,33 @@ final class ContainerRoutes {
 
   private static void attach(RequestContext context) {
     ContainerOperations.Location location = context.ops().containers().attach(context.ref());
-    relayToEngine(
+    if (context.isSet("framed")) {
+      // The container's node decodes the frames, so that it also detects the loss of this manager.
+      relay(
+          context,
+          context.ops().containers().daemonOf(context.ref()),
+          CompletableFuture.completedStage(""),
+          NativeApi.PREFIX + "/node/containers/" + location.container() + "/attach");
+    } else {
+      relayToEngine(context, location.engine(), attachPath(location.container()));
+    }
+  }
+
+  private static String attachPath(String container) {
+    return "/containers/" + container + "/attach?stream=1&stdin=1&stdout=1&stderr=1";
+  }
+
+  private static void attachLocal(RequestContext context) {
+    ContainerOperations containers = context.ops().containers();
+    Optional<EngineAddress> engine = containers.localEngine();
+    String id = context.pathParam("container");
+    String container = id.matches("\\w+") ? id : "none";
+    forwardLocally(
         context,
-        location.engine(),
-        "/containers/" + location.container() + "/attach?stream=1&stdin=1&stdout=1&stderr=1");
+        engine,
+        attachPath(container),
+        (client, upstream) ->
+            Tunnel.joinFramed(client, upstream, () -> containers.killAfterLostInput(container)));
   }
 
   private static void resizeProcess(RequestContext context) {

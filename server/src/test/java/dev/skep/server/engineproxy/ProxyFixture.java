@@ -1,6 +1,9 @@
 package dev.skep.server.engineproxy;
 
+import dev.skep.server.cluster.tunnel.Tunnel;
 import dev.skep.server.http.UnixListener;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
@@ -8,11 +11,13 @@ import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /** A test fixture that runs a proxy on its own socket in front of a {@link FakeEngine}. */
 final class ProxyFixture implements AutoCloseable {
   final Path socket;
   final FakeEngine engine;
+  volatile BiConsumer<ChannelHandlerContext, Channel> join = Tunnel::join;
   private final Optional<EngineAddress> address;
   private final EngineProxy proxy;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
@@ -27,7 +32,8 @@ final class ProxyFixture implements AutoCloseable {
     engine = new FakeEngine(engineSocket);
     address = Optional.of(EngineAddress.parse("unix://" + engineSocket));
     proxy = new EngineProxy(limits);
-    UnixListener.listen(vertx, socket, request -> proxy.forward(request, address, request.uri()))
+    UnixListener.listen(
+            vertx, socket, request -> proxy.forward(request, address, request.uri(), join))
         .await();
   }
 

@@ -7,15 +7,20 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.Samples;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
+import dev.skep.server.cluster.tunnel.Tunnel;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests proxying of hijacked connections, which carry raw bytes in both directions after the
@@ -66,6 +71,61 @@ class TunnelTest {
       engine.send("you said hi").close();
       assertThat(client.readToEnd()).isEqualTo("you said hi");
     }
+  }
+
+  private RawConnection attachFramed(RawConnection client, Runnable onTruncated)
+      throws IOException {
+    bed.join = (context, upstream) -> Tunnel.joinFramed(context, upstream, onTruncated);
+    client.send(EXEC);
+    RawConnection engine = bed.engine.next();
+    engine.readHead();
+    engine.readString(2);
+    engine.send(UPGRADED);
+    client.readHead();
+    return engine;
+  }
+
+  @Test
+  void framedInputEndsAfterItsEmptyFrame() throws IOException {
+    CompletableFuture<Boolean> truncated = new CompletableFuture<>();
+    try (RawConnection client = bed.client()) {
+      RawConnection engine = attachFramed(client, () -> truncated.complete(true));
+      client.send("\0\0\0\2ab\0\0");
+      assertThat(engine.readString(2)).isEqualTo("ab");
+      client.send("\1\1" + "c".repeat(257) + "\0\0\0\0").shutdownOutput();
+      assertThat(engine.readToEnd()).isEqualTo("c".repeat(257));
+      engine.send("done").close();
+      assertThat(client.readToEnd()).isEqualTo("done");
+    }
+    assertThat(truncated).isNotDone();
+  }
+
+  @Test
+  void disconnectionBeforeAnyFramedInputIsAnOrdinaryEnd() throws IOException {
+    RawConnection client = bed.client();
+    RawConnection engine = attachFramed(client, () -> {});
+    client.close();
+    assertThat(engine.readToEnd()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(bytes = {6, 9})
+  void truncatedInputDoesNotEndUntilTheEngineCloses(byte frameLength) throws Exception {
+    CompletableFuture<Boolean> truncated = new CompletableFuture<>();
+    RawConnection client = bed.client();
+    RawConnection engine = attachFramed(client, () -> truncated.complete(true));
+    client.send(new byte[] {0, 0, 0, frameLength}).send("DELETE").close();
+    assertThat(engine.readString(6)).isEqualTo("DELETE");
+    FutureTask<String> rest = new FutureTask<>(engine::readToEnd);
+    Thread.startVirtualThread(rest);
+
+    truncated.get();
+    // This exceeds the socket buffers, so it returns only while the proxy keeps reading.
+    engine.send(new byte[4 << 20]);
+    assertThat(rest.isDone()).isFalse();
+
+    engine.shutdownOutput();
+    assertThat(rest.get()).isEmpty();
   }
 
   @Test

@@ -69,7 +69,7 @@ public final class ExecCommand extends ClientCommand {
     String execPath = execsPath + "/" + daemon.post(execsPath, request, ExecView.class).id();
     HijackedConnection connection = daemon.hijack(execPath + "/start", startRequest());
     try (connection) {
-      streams.copy(daemon, execPath, connection);
+      streams.copy(daemon, execPath, connection, false);
     } catch (ProcessStreams.OutputClosedException e) {
       invocation().flushOutput();
       return ExitCode.BROKEN_PIPE.number(); // Standard error was closed.

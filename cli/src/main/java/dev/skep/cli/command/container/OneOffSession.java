@@ -48,6 +48,10 @@ final class OneOffSession implements AutoCloseable {
   private final Invocation invocation;
   private final String jobPath;
   private final Instant quietUntil;
+
+  /** Whether the input is a file or a pipe, of which the command must not process only a part. */
+  private final boolean redirected;
+
   private final CountDownLatch closed = new CountDownLatch(1);
   private String lastWait = "";
   private volatile Runnable afterRemoval = () -> {};
@@ -65,6 +69,7 @@ final class OneOffSession implements AutoCloseable {
     this.invocation = streams.invocation();
     this.jobPath = DaemonClient.servicePath(job);
     this.quietUntil = invocation.clock().instant().plus(QUIET_PERIOD);
+    this.redirected = streams.interactive() && !InteractiveTerminal.isStdinTerminal();
   }
 
   /**
@@ -75,7 +80,8 @@ final class OneOffSession implements AutoCloseable {
     Thread.ofPlatform().daemon().name("skep-run-renewal").start(this::renewUntilClosed);
     TaskView ready = waiter.await("", this::pollReady);
     String path = "/tasks/" + ready.id();
-    try (HijackedConnection connection = daemon.hijack(path + "/process/attach", null);
+    try (HijackedConnection connection =
+            daemon.hijack(path + "/process/attach?framed=" + redirected, null);
         // The session must end before the connection does.
         var _ = this) {
       afterRemoval = () -> stopBeforeInputIsCut(path, connection);
@@ -168,7 +174,7 @@ final class OneOffSession implements AutoCloseable {
   private Output copy(String path, HijackedConnection connection) {
     String cause = "closed by the other side";
     try {
-      streams.copy(daemon, path, connection);
+      streams.copy(daemon, path, connection, redirected);
       // A daemon that relays the stream also ends it when it exits.
       if (!daemon.get(path, ExecView.class).running()) {
         return Output.COMPLETE;
@@ -205,11 +211,11 @@ final class OneOffSession implements AutoCloseable {
   }
 
   /**
-   * The engine reports a closed connection as the end of the input, so a command that is still
-   * running would take a part of its input for the whole.
+   * The node kills a command whose input is cut off, so the connection stays open while the command
+   * stops gracefully.
    */
   private void stopBeforeInputIsCut(String path, HijackedConnection connection) {
-    if (!streams.interactive() || InteractiveTerminal.isStdinTerminal()) {
+    if (!redirected) {
       return;
     }
     try {

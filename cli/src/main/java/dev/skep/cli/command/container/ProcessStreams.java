@@ -38,9 +38,11 @@ record ProcessStreams(Invocation invocation, boolean interactive, boolean termin
    * Copies the streams until the output ends.
    *
    * @param path the API path of the process, for resizing its terminal
+   * @param framed whether the input is sent {@linkplain HijackedConnection#sendFrames in frames}
    */
-  void copy(DaemonClient daemon, String path, HijackedConnection connection) throws IOException {
-    Thread input = Thread.ofPlatform().daemon().unstarted(() -> forwardInput(connection));
+  void copy(DaemonClient daemon, String path, HijackedConnection connection, boolean framed)
+      throws IOException {
+    Thread input = Thread.ofPlatform().daemon().unstarted(() -> forwardInput(connection, framed));
     if (interactive && !terminal) {
       input.start();
     }
@@ -83,9 +85,13 @@ record ProcessStreams(Invocation invocation, boolean interactive, boolean termin
     }
   }
 
-  private void forwardInput(HijackedConnection connection) {
+  private void forwardInput(HijackedConnection connection, boolean framed) {
     try {
-      connection.sendAll(invocation().in());
+      if (framed) {
+        connection.sendFrames(invocation().in());
+      } else {
+        connection.sendAll(invocation().in());
+      }
     } catch (IOException e) {
       return; // The command has exited and accepts no more input.
     }

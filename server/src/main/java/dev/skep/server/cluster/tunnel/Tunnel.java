@@ -43,6 +43,24 @@ public final class Tunnel {
   }
 
   /**
+   * Like {@link #join(ChannelHandlerContext, Channel)}, for a client that sends {@linkplain
+   * FramedInput frames}. Both connections must use the same event loop.
+   *
+   * @param onTruncated runs if the input is cut off, and must make the upstream close its
+   *     connection
+   */
+  public static void joinFramed(
+      ChannelHandlerContext client, Channel upstream, Runnable onTruncated) {
+    join(client, upstream);
+    ChannelHandlerContext relay = client.pipeline().context(Direction.class);
+    if (relay != null) {
+      client
+          .pipeline()
+          .addBefore(relay.name(), null, new FramedInput(relay.handler(), upstream, onTruncated));
+    }
+  }
+
+  /**
    * Starts relaying data between two connections, after sending an initial message to the client.
    *
    * @param preamble the bytes to send to the client before any relayed data

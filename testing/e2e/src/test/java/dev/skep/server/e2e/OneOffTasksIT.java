@@ -14,6 +14,7 @@ import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -163,6 +164,39 @@ class OneOffTasksIT {
       assertThat(result.exitCode()).isEqualTo(7);
       assertThat(result.stdout().equals(input)).as("%d bytes", result.stdout().length()).isTrue();
     }
+  }
+
+  @Test
+  void commandNeverSeesTheEndOfItsInputIfTheCliIsKilled() throws IOException {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                System.getProperty("java.home") + "/bin/java",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED",
+                Skep.class.getName()));
+    command.addAll(
+        List.of(shell("shop_web", "read line; touch /data/partial; cat; touch /data/imported")));
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().put("SKEP_SOCKET", RealCluster.socket(client).toString());
+    Process cli = builder.start();
+    String job;
+    try {
+      cli.getOutputStream().write('\n');
+      cli.getOutputStream().flush();
+      awaitFile("partial");
+      job = runningJob();
+    } finally {
+      // Process.destroyForcibly would also close the CLI's input.
+      cli.toHandle().destroyForcibly();
+    }
+
+    cluster.await("the command to be killed", () -> runningJob().isEmpty());
+    skep(client, "service", "rm", job);
+    assertThat(skep(client, "exec", "shop_web", "ls", "/data").orThrow().stdout())
+        .doesNotContain("imported");
   }
 
   @Test
