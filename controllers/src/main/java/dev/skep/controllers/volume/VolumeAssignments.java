@@ -2,6 +2,7 @@ package dev.skep.controllers.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
@@ -15,6 +16,7 @@ import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.OwnedVolumes;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumePositions;
@@ -87,7 +89,7 @@ public final class VolumeAssignments {
               || !after.running().isEmpty();
       default ->
           switch (change.resource()) {
-            case Volume _, Service _, Node _, ScheduledBackup _ -> true;
+            case Volume _, Service _, Node _, ScheduledBackup _, RemovedStack _ -> true;
             case null, default -> false;
           };
     };
@@ -265,7 +267,17 @@ public final class VolumeAssignments {
     return new AssignedVolume(name, protect, stamp, Requirement.NONE, List.of(), "");
   }
 
+  /**
+   * Includes the services that a rollback of a removed stack would restore. A stack that the Docker
+   * CLI deployed is omitted, so that {@code docker volume rm} works after {@code docker stack rm}.
+   */
   private boolean isMounted(String name) {
-    return VolumeUse.isMounted(state, name);
+    return VolumeUse.isMounted(state, name)
+        || state
+            .resources(Kind.REMOVED_STACK)
+            .map(RemovedStack.class::cast)
+            .filter(copy -> !copy.manifest().isEmpty())
+            .flatMap(copy -> copy.services().stream())
+            .anyMatch(spec -> OwnedVolumes.mounts(spec, name));
   }
 }

@@ -12,6 +12,7 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Standby;
@@ -116,6 +117,35 @@ class VolumeSchedulingTest {
 
   private List<AssignedVolume> assignedTo(String node) {
     return VolumeAssignments.of(fixture.state(), Samples.id(node));
+  }
+
+  @Test
+  void volumeIsProtectedWhileItsRemovedStackCanBeRestored() {
+    runAndStamp();
+    RemovedStack copy =
+        new RemovedStack(
+            Metadata.of(Samples.id("shop"), "shop", Map.of()),
+            "services: {db: {}}",
+            List.of(),
+            List.of(fixture.state().spec(fixture.service("db").id()).orElseThrow()),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            "admin",
+            0,
+            null);
+    fixture.removeService("db").put(copy);
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(assignedTo("b")).singleElement().matches(AssignedVolume::protect);
+
+    fixture.put(copy.withManifest(""));
+    assertThat(assignedTo("b")).as("deployed by Docker").noneMatch(AssignedVolume::protect);
+
+    fixture.put(copy).apply(new Mutation.Delete(copy.kind(), copy.id()));
+    assertThat(VolumeAssignments.isAffectedBy(List.of(new Change.Deleted(copy)), fixture.state()))
+        .isTrue();
+    assertThat(assignedTo("b")).noneMatch(AssignedVolume::protect);
   }
 
   @Test
