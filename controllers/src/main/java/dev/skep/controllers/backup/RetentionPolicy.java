@@ -8,6 +8,7 @@ import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ public final class RetentionPolicy {
     INCONSISTENT,
     CONSISTENT
   }
+
+  /** Keeps a run on request, for example after an incident, from replacing the day's snapshot. */
+  private static final int DEFAULT_LAST = 3;
 
   private RetentionPolicy() {}
 
@@ -88,7 +92,9 @@ public final class RetentionPolicy {
   private static Stream<String> surplus(
       Map<String, Integer> rules, List<BackupSnapshotView> newestFirst) {
     Set<String> kept = new HashSet<>();
-    rules.forEach((period, count) -> {
+    Map<String, Integer> withDefault = new HashMap<>(rules);
+    withDefault.putIfAbsent("last", DEFAULT_LAST);
+    withDefault.forEach((period, count) -> {
       Set<Object> seen = new HashSet<>();
       newestFirst.stream()
           // Like restic 0.17, a rule that has not reached its count also keeps the oldest snapshot.

@@ -34,9 +34,14 @@ class RetentionPolicyTest {
   }
 
   private List<String> obsolete(String period, int count, String saved) {
+    return obsolete(
+        period.equals("last") ? Map.of(period, count) : Map.of(period, count, "last", 1), saved);
+  }
+
+  private List<String> obsolete(Map<String, Integer> retention, String saved) {
     ScheduledBackup backup = Samples.backup("nightly", "data");
     return RetentionPolicy.obsolete(
-        backup.withSpec(backup.spec().withRetention(Map.of(period, count))),
+        backup.withSpec(backup.spec().withRetention(retention)),
         List.of(BackupFixture.SNAPSHOT.withId(saved)),
         new SnapshotListing(snapshots, markers));
   }
@@ -59,6 +64,17 @@ class RetentionPolicyTest {
     add("e", "2026-01-06T03", "1", true);
     add("f", "2026-01-06T04", "1", true);
     assertThat(String.join(" ", obsolete(period, count, "f"))).isEqualTo(expected);
+  }
+
+  @Test
+  void runOnRequestKeepsTheEarlierSnapshotOfItsDayIfLastIsOmitted() {
+    add("a", "2026-01-03T03", "1", true);
+    add("b", "2026-01-04T03", "1", true);
+    add("c", "2026-01-05T03", "1", true);
+    add("nightly", "2026-01-06T03", "1", true);
+    add("manual", "2026-01-06T10", "1", true);
+    assertThat(obsolete(Map.of("daily", 2), "manual")).containsExactly("b", "a");
+    assertThat(obsolete(Map.of(), "manual")).isEmpty();
   }
 
   @Test
