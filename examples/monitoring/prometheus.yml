@@ -10,7 +10,7 @@ scrape_configs:
   # Scrape every node in the cluster, including nodes that are down.
   - job_name: skep
     http_sd_configs:
-      # stack.yml maps "manager" to the host that Prometheus runs on.
+      # stack.yml maps "manager" to the address of a manager.
       - url: http://manager:9377/targets
         refresh_interval: 30s
     relabel_configs:

@@ -14,9 +14,8 @@ services:
       - source: alerts
         target: /etc/prometheus/alerts.yml
     networks: [metrics]
-    # Prometheus discovers nodes through the manager on this host, whose metrics-addr must be 0.0.0.0.
-    # Otherwise, specify the address of a manager here, such as "manager:10.0.0.5".
-    extra_hosts: ["manager:host-gateway"]
+    # Prometheus discovers nodes through this manager. The default works only if metrics-addr is 0.0.0.0.
+    extra_hosts: ["manager:${MANAGER_ADDR:-host-gateway}"]
     volumes:
       - series:/prometheus
     deploy:

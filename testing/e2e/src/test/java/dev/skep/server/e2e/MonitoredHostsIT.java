@@ -14,6 +14,7 @@ import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -97,10 +98,11 @@ class MonitoredHostsIT {
   void servesAllDashboardQueriesAndReportsFailedNodeAsDown(@TempDir Path files) throws IOException {
     for (Host host : cluster().bed().hosts()) {
       cluster().daemon(host).kill();
-      cluster().startDaemon(host, "--metrics-addr", "0.0.0.0");
+      cluster().startDaemon(host, "--metrics-addr", host.address());
     }
-    Map<String, String> images =
-        ExampleImages.MONITORING.publish(cluster().bed(), Repository.PACKAGES);
+    Map<String, String> variables =
+        new HashMap<>(ExampleImages.MONITORING.publish(cluster().bed(), Repository.PACKAGES));
+    variables.put("MANAGER_ADDR", managerHost().address());
     String overrides = Files.writeString(files.resolve("here.yml"), OVERRIDES).toString();
     cluster()
         .await(
@@ -110,7 +112,7 @@ class MonitoredHostsIT {
                         "secret", managerHost(), "secret", "create", "grafana_password", "-")
                     .succeeded());
     String stack = EXAMPLE.resolve("stack.yml").toString();
-    skep(managerHost(), images, "apply", "-s", "monitoring", "-f", stack, "-f", overrides)
+    skep(managerHost(), variables, "apply", "-s", "monitoring", "-f", stack, "-f", overrides)
         .orThrow();
     String web = cluster().image("skep/web:1");
     skep(
