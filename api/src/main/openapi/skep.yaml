@@ -433,6 +433,14 @@ paths:
           in: query
           description: Whether to restore even if a manager in the backup is still running.
           schema: { type: boolean }
+        - name: test
+          in: query
+          description: Whether to delete the notifications, suspend the Git sources, and drain this node by default.
+          schema: { type: boolean }
+        - name: keepTokens
+          in: query
+          description: Whether the backup's tokens, sessions, and join tokens stay valid.
+          schema: { type: boolean }
       requestBody:
         required: true
         description: The decrypted content of a backup file.
@@ -1172,9 +1180,32 @@ paths:
       description: The stream is the same as for `POST /containers/{id}/attach` in the Docker Engine API.
       parameters:
         - $ref: "#/components/parameters/TaskId"
+        - name: framed
+          in: query
+          description: Whether the input has frames, as for `POST /node/containers/{container}/attach`.
+          schema: { type: boolean }
       responses:
         "200":
           description: The connection is now a bidirectional stream.
+        default: { $ref: "#/components/responses/Error" }
+  /node/containers/{container}/attach:
+    post:
+      tags: [containers]
+      operationId: attachLocalContainer
+      summary: Attach to a container on this node
+      description: >-
+        Also available on workers. The input consists of frames, each of which starts with its length as a big-endian
+        32-bit number. An empty frame ends the input. If the connection closes after some data and before that frame,
+        the container is killed without seeing the end of its input.
+      parameters:
+        - name: container
+          in: path
+          required: true
+          description: The container's ID.
+          schema: { type: string }
+      responses:
+        "101":
+          description: The connection was upgraded to a bidirectional stream.
         default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/process/resize:
     post:
@@ -7283,7 +7314,7 @@ components:
     RestoreView:
       description: The result of restoring a cluster from a backup.
       type: object
-      required: [nodeId, address, awaitedNodes, autolock]
+      required: [nodeId, address, awaitedNodes, autolock, suspendedBackups]
       properties:
         nodeId:
           type: string
@@ -7300,6 +7331,11 @@ components:
         autolock:
           type: boolean
           description: Whether the manager needs the unlock key after a restart.
+        suspendedBackups:
+          type: array
+          items:
+            type: string
+          description: The names of the backups whose schedules wait for a run on request.
     RouteTrafficView:
       description: The leader's latest measurement of the routes.
       type: object

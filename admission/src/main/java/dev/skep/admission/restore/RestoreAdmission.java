@@ -15,12 +15,16 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Backup;
@@ -33,6 +37,8 @@ import dev.skep.api.state.Snapshot;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.VolumeBinding;
 import java.time.Duration;
@@ -44,6 +50,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,10 +131,48 @@ public final class RestoreAdmission {
     List<Node> previous =
         backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
     restore.restrictFloatingAddresses();
+    restore.suspendBackups();
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
     restore.awaitManager(loss.deadline(), manager.id());
     if (previous.size() == 1) {
       restore.replace(previous.getFirst(), manager.id());
+    }
+    return restore.state;
+  }
+
+  /**
+   * Returns a restored state that accepts none of the backup's tokens, sessions and join tokens,
+   * because a lost commit may have revoked any of them. A token expires instead of being deleted,
+   * so that an administrator can see which ones to create again.
+   *
+   * @param joinSecrets creates the secret of a new join token
+   */
+  public static ClusterState invalidateTokens(
+      ClusterState restored, Request request, Supplier<SealedValue> joinSecrets) {
+    RestoreAdmission restore = new RestoreAdmission(restored, request);
+    for (Token token : restored.tokens().toList()) {
+      // This host's clock may be ahead, so its time could make the token valid again later.
+      restore.write(tx -> tx.update(token, token.withExpiresAt(token.meta().createdAt())));
+    }
+    for (Node.Role role : Node.Role.values()) {
+      restore.apply(
+          (state, step) -> ManagerAdmission.rotateJoinToken(state, step, role, joinSecrets.get()));
+    }
+    return restore.state;
+  }
+
+  /**
+   * Returns a restored state for a test, which must not report on behalf of the original cluster.
+   * It has no notifications, and its Git sources neither sync nor report commit statuses.
+   */
+  public static ClusterState isolate(ClusterState restored, Request request) {
+    RestoreAdmission restore = new RestoreAdmission(restored, request);
+    for (Resource notification : restored.resources(Kind.NOTIFICATION).toList()) {
+      restore.write(tx -> tx.delete(notification));
+    }
+    for (GitSource source : restored.gitSources().toList()) {
+      GitSourceSpec spec = source.spec().withSuspend(true).withReportStatus(null);
+      restore.write(tx -> tx.update(source, source.reconfigure(spec)));
     }
     return restore.state;
   }
@@ -299,6 +345,13 @@ public final class RestoreAdmission {
     }
   }
 
+  private void suspendBackups() {
+    for (ScheduledBackup backup :
+        state.backups().sorted(Comparator.comparing(ScheduledBackup::id)).toList()) {
+      apply((_, step) -> BackupAdmission.suspendAfterRestore(step, backup));
+    }
+  }
+
   private void awaitNodes(Loss loss) {
     String message =
         "waiting until %s for the node to reconnect%s"
@@ -345,6 +398,14 @@ public final class RestoreAdmission {
           node,
           node.withMeta(node.meta().withLabels(previous.meta().labels()))
               .withDedicated(previous.dedicated()));
+      return tx.build();
+    });
+  }
+
+  private void write(Consumer<TransactionBuilder> change) {
+    apply((_, step) -> {
+      TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+      change.accept(tx);
       return tx.build();
     });
   }

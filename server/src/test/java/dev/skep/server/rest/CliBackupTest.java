@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.value.Kind;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -113,10 +114,34 @@ class CliBackupTest {
     cli.runOk("swarm", "leave", "--force");
 
     assertThat(cli.runOk("backup", "restore", "-i", "key", "backup"))
-        .contains("is now a manager", "skep swarm unlock-key");
+        .contains("is now a manager", "skep swarm unlock-key", "All tokens have expired");
+    assertThat(cli.manager().restoreRequest().keepTokens()).isFalse();
     assertThat(cli.manager().restored().state().resources(Kind.BLOB))
         .isNotEmpty()
         .containsExactlyInAnyOrderElementsOf(blobs);
+  }
+
+  @Test
+  void testRestoreDrainsTheNodeAndDoesNotAskForTheWorkers() throws IOException {
+    createBackup();
+    cli.runOk("swarm", "leave", "--force");
+
+    assertThat(cli.runOk("cluster", "restore", "--test", "-i", "key", "backup"))
+        .contains("This is a test")
+        .doesNotContain("skep swarm reconnect");
+    assertThat(cli.manager().restoreRequest().test()).isTrue();
+    assertThat(cli.manager().restoreRequest().node().availability())
+        .isEqualTo(Node.Availability.DRAIN);
+  }
+
+  @Test
+  void restoreKeepsTheTokensOnRequest() throws IOException {
+    createBackup();
+    cli.runOk("swarm", "leave", "--force");
+
+    assertThat(cli.runOk("cluster", "restore", "--keep-tokens", "-i", "key", "backup"))
+        .contains("Revoke any tokens");
+    assertThat(cli.manager().restoreRequest().keepTokens()).isTrue();
   }
 
   @Test
