@@ -53,6 +53,10 @@ public final class FeatureLevelAdmission {
     if (node.status().state() != Node.State.READY) {
       return Optional.of(subject + (node.isDown() ? " is down" : " is not ready"));
     }
+    if (node.hasPendingPackage()) {
+      // The installed version can be an earlier one.
+      return Optional.of(subject + " waits to restart with another package");
+    }
     return FeatureLevel.of(node.description()) < level
         ? Optional.of(subject + " still runs skep " + node.description().skepVersion())
         : Optional.empty();

@@ -333,13 +333,6 @@ public final class NodeAdmission {
           "Run 'skep node rm --drain %s' to move its tasks first. To remove it while they run, use --force."
               .formatted(unambiguousName(state, node)));
     }
-    if (node.status().mayUseExtendedLeases(request.receivedAt())
-        && state.tasksOnNode(node.id()).anyMatch(it -> SingletonFence.mayHoldLease(state, it))) {
-      throw Rejection.failedPrecondition(
-          "singletons may still run on node %s, because a restart of skepd has extended their leases"
-              .formatted(node.meta().name()),
-          "Try again in two minutes.");
-    }
     TransactionBuilder tx = new TransactionBuilder(request, "node rm");
     BudgetClaim claim = new BudgetClaim(state, request.receivedAt());
     List<Task> members = DisruptionBudget.tasksOn(state, node.id());

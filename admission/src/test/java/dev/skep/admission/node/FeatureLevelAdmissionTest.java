@@ -13,6 +13,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.Snapshot;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +44,15 @@ class FeatureLevelAdmissionTest {
     ClusterState state = state(1, node("a", 2), node("b", 1), node("c", 2).withStatus(DOWN));
     assertThatThrownBy(() -> FeatureLevelAdmission.raise(state, REQUEST))
         .hasMessageContaining("to 2: node b still runs skep 0.1.0, node c is down");
+  }
+
+  @Test
+  void waitsForTheRestartWithAnInstalledPackage() {
+    Node node = node("a", 2).withRole(Node.Role.MANAGER);
+    Map<String, String> labels = Map.of(Node.MAINTENANCE_LABEL, "pending,,skepd-upgrade@a,,,");
+    ClusterState state = state(1, node.withMeta(node.meta().withLabels(labels)));
+    assertThatThrownBy(() -> FeatureLevelAdmission.raise(state, REQUEST))
+        .hasMessageContaining("node a waits to restart");
   }
 
   @Test

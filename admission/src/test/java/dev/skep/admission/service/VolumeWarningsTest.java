@@ -14,7 +14,6 @@ import dev.skep.api.Id;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.ContainerSpec.Mount;
-import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
@@ -26,7 +25,6 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.volume.AbandonedVolumes;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -230,24 +228,6 @@ class VolumeWarningsTest {
             List.of(
                 new Mutation.Put(Samples.task("db", 1)),
                 new Mutation.AssignTask(Samples.id("db.1"), Samples.id("a"), "", List.of("data"))));
-  }
-
-  @Test
-  void nodeCannotBeRemovedWhileItsSingletonHasAnExtendedLease() {
-    ServiceSpec db = Samples.spec("db", 1);
-    assignDatabase(
-        db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15)))));
-    Node a = Samples.node("a");
-    fixture.and(List.of(new Mutation.DescribeNode(a.id(), a.description().withFeatureLevel(2))));
-    fixture.and(List.of(new Mutation.RaiseFeatureLevel(2)));
-    AdmissionFixture.Operation remove = (state, r) -> NodeAdmission.remove(state, r, "a", true);
-    AdmittedRequest earlier = fixture.evaluate(remove);
-
-    Node.Departure restart = new Node.Departure(Node.Departure.Kind.RESTART, Instant.EPOCH);
-    fixture.and(List.of(new Mutation.ReportNode(a.id(), a.status().withDeparture(restart))));
-
-    assertThat(fixture.rejection(remove).message()).contains("extended their leases");
-    assertThat(fixture.commit(earlier.transaction()).toString()).contains("extended leases");
   }
 
   @Test

@@ -49,6 +49,9 @@ public record Node(
   /** The label in which {@code skep cluster maintain} and {@code upgrade} store their progress. */
   public static final String MAINTENANCE_LABEL = "dev.skep.maintenance";
 
+  /** The start of the operator in that label while the deb waits to restart a manager. */
+  public static final String PACKAGE_OPERATOR = "skepd-upgrade@";
+
   public Node {
     dedicated = Immutable.string(dedicated);
   }
@@ -106,6 +109,12 @@ public record Node(
   /** Returns whether the node last reported a nearly full disk. */
   public boolean hasDiskPressure() {
     return description.diskPressure != null;
+  }
+
+  /** Returns whether this manager has installed a package, and has not finished its restart. */
+  public boolean hasPendingPackage() {
+    return role == Role.MANAGER
+        && meta.labels().getOrDefault(MAINTENANCE_LABEL, "").contains(PACKAGE_OPERATOR);
   }
 
   /** Returns whether the host has announced a shutdown, and has not connected again since. */

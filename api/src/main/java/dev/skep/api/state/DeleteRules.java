@@ -37,11 +37,6 @@ record DeleteRules(StateDraft draft) {
           "service " + service.meta().name() + " still has tasks";
       case Node node when hasUnfinishedTasks(id) ->
           "node " + node.meta().name() + " still has tasks";
-      // The fence of a singleton reads the extension from the node.
-      case Node node
-          when node.status().mayUseExtendedLeases(draft.time())
-              && draft.tasksOnNode(id).anyMatch(this::mayOutliveNode) ->
-          "singletons on node " + node.meta().name() + " may still hold extended leases";
       case ServiceRevision revision when isReferenced(revision) ->
           "service revision " + id + " is still in use";
       case Blob _ when isBlobReferenced(id) -> "blob " + id + " is still in use";
@@ -58,7 +53,7 @@ record DeleteRules(StateDraft draft) {
    * Returns whether the task is a singleton that may keep running on a removed node until its lease
    * expires.
    */
-  boolean mayOutliveNode(Task task) {
+  private boolean mayOutliveNode(Task task) {
     boolean terminated = task.state().isTerminal() && task.state() != TaskState.ORPHANED;
     return !terminated && draft.specOf(task.revision()).task().isolation().lease() != null;
   }

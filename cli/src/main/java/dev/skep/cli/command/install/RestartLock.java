@@ -1,5 +1,6 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeView;
@@ -18,8 +19,6 @@ import java.util.Optional;
  * @param nodes all nodes, as confirmed by the leader
  */
 record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
-  private static final String OPERATOR_PREFIX = "skepd-upgrade@";
-
   /**
    * The next step of a manager.
    *
@@ -56,11 +55,7 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
    * the release from the other managers if a service has become degraded during its turn.
    */
   Optional<String> releaseBlocker(List<ServiceView> services) {
-    Instant start =
-        ownLabel()
-            .filter(label -> label.stage() == Stage.STARTED)
-            .map(MaintenanceLabel::time)
-            .orElse(Instant.MAX);
+    Instant start = ownLabel().map(MaintenanceLabel::time).orElse(Instant.MAX);
     return UpgradeRules.unavailability(self)
         .or(() ->
             services.stream()
@@ -97,6 +92,8 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
   private boolean isBusy(NodeView node) {
     return MaintenanceLabel.of(node)
         .filter(label -> !label.operator().equals(operator(self)))
+        // A manager that did not return from its restart may have been demoted.
+        .filter(_ -> UpgradeRules.isManager(node) || !isRestarting(node))
         .filter(label ->
             switch (label.stage()) {
               case PENDING -> false;
@@ -112,12 +109,13 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
 
   private String describe(NodeView node) {
     return isRestarting(node)
-        ? "manager " + node.hostname() + " is restarting"
+        ? "manager %s is restarting; see 'journalctl -u skepd-upgrade' there, or demote it if it is lost"
+            .formatted(node.hostname())
         : "%s has not finished maintaining the cluster"
             .formatted(MaintenanceLabel.of(node).orElseThrow().operator());
   }
 
   private static String operator(NodeView node) {
-    return OPERATOR_PREFIX + node.id();
+    return Node.PACKAGE_OPERATOR + node.id();
   }
 }

@@ -20,13 +20,13 @@ class RestartLockTest {
   private static final List<String> MANAGERS = List.of("a", "b", "c");
 
   private final Map<String, String> labels = new HashMap<>();
-  private final Set<String> unreachable = new HashSet<>();
+  private final Map<String, String> statuses = new HashMap<>();
   private Instant now = Instant.EPOCH;
 
   private NodeView node(String name) {
     return InstallFixtures.node(
         name,
-        unreachable.contains(name) ? "unreachable" : "reachable",
+        statuses.getOrDefault(name, "reachable"),
         "0.1.0",
         labels.containsKey(name) ? Map.of(MaintenanceLabel.KEY, labels.get(name)) : Map.of());
   }
@@ -69,7 +69,7 @@ class RestartLockTest {
   @Test
   void managerReleasesTheLockWhileAnotherIsUnreachable() {
     write("a", read("a").next());
-    unreachable.add("c");
+    statuses.put("c", "unreachable");
 
     Step step = read("a").next();
 
@@ -91,6 +91,16 @@ class RestartLockTest {
                 Optional.of("ann@pc:1 has not finished maintaining the cluster")));
     assertThat(read("b").next().stage()).contains(Stage.PENDING);
     now = now.plus(MaintenanceLabel.MAX_AGE);
+    assertThat(read("b").next().stage()).contains(Stage.STARTED);
+  }
+
+  @Test
+  void demotionOfALostManagerReleasesItsLock() {
+    write("a", read("a").next());
+    assertThat(read("b").next().blocker().orElseThrow()).contains("demote it");
+
+    statuses.put("a", "worker");
+
     assertThat(read("b").next().stage()).contains(Stage.STARTED);
   }
 }

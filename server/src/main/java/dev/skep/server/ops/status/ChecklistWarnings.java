@@ -116,16 +116,12 @@ final class ChecklistWarnings {
                     .formatted(name)));
   }
 
-  /** The package of a manager sets this stage, which only its host can end. */
+  /** Only the host of a manager can finish its restart. */
   private static Stream<Warning> pendingRestarts(ClusterState state) {
     List<String> names =
         state
             .nodes()
-            .filter(node ->
-                node.meta()
-                    .labels()
-                    .getOrDefault(Node.MAINTENANCE_LABEL, "")
-                    .startsWith("pending,"))
+            .filter(Node::hasPendingPackage)
             .map(node -> node.meta().name())
             .sorted()
             .toList();
@@ -138,7 +134,7 @@ final class ChecklistWarnings {
         : Stream.of(
             Warning.of(
                 WarningReason.RESTART_PENDING,
-                "a new version of skep is installed on %s, but skepd has not restarted; %s"
+                "a new version of skep is installed on %s, but the restart of skepd has not finished; %s"
                     .formatted(String.join(", ", names), remedy)));
   }
 

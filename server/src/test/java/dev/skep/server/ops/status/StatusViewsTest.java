@@ -335,7 +335,7 @@ class StatusViewsTest {
   @Test
   void warnsAboutAManagerThatWaitsForItsRestart() {
     Node node = Samples.node("c");
-    Map<String, String> labels = Map.of(Node.MAINTENANCE_LABEL, "pending,");
+    Map<String, String> labels = Map.of(Node.MAINTENANCE_LABEL, "pending,,skepd-upgrade@a,,,");
     put("upgrade", node.withMeta(node.meta().withLabels(labels)));
 
     assertThat(warnings()).singleElement().asString().startsWith("RestartPending: a new version");

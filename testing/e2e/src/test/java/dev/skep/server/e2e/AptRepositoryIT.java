@@ -96,7 +96,7 @@ class AptRepositoryIT {
     assertThat(
             onAll(
                 APT
-                    + "purge skep > /dev/null; find /etc /usr/lib /lib/ -name 'skep*' ! -name skep.gpg"))
+                    + "purge skep > /dev/null; find /etc /usr/lib /lib/ -name '*skep*' ! -name skep.gpg"))
         .containsOnly("");
   }
 
@@ -121,6 +121,10 @@ class AptRepositoryIT {
   @Order(4)
   void managersOfThisReleaseRestartOneAtATime() {
     hosts.ann("skep cluster finalize").orThrow();
+    List<String> daemons = daemons();
+    assertThat(hosts.root(1, "! " + APT + "install --allow-downgrades /test/previous/*.deb"))
+        .contains("feature level", "nothing was installed");
+    assertThat(daemons()).isEqualTo(daemons);
     hosts.publishNextRelease();
     publish("signing.key", "release", "next");
     // The restart on the singleton's host outlasts its lease.
@@ -149,7 +153,9 @@ class AptRepositoryIT {
     assertThat(daemons()).isEqualTo(daemons);
     assertThat(hosts.root(1, "skepd --version")).contains(NextRelease.VERSION);
     hosts.root(1, APT + "install skep=" + NextRelease.VERSION);
+    hosts.root(2, "dpkg-reconfigure skep 2>&1");
     awaitRestarts();
+    onAll("[ -x \"$(readlink /proc/$(systemctl show --value -p MainPID skepd)/exe)\" ]");
   }
 
   @Test
