@@ -52,12 +52,16 @@ public final class StatusViews {
               OTHER_KINDS.stream().map(Kind::displayName))
           .toList();
 
+  /** The reasons of services that another degraded service often explains. */
+  private static final List<HealthReason> EFFECTS =
+      List.of(HealthReason.DEPENDENCY_FAILED, HealthReason.REQUESTS_FAILING);
+
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
           // A lost image affects only future tasks, and one prune can affect many services.
           .thenComparing(problem -> problem.health().is(HealthReason.IMAGE_LOST))
           .thenComparingInt(problem -> KINDS.indexOf(problem.kind()))
-          .thenComparing(problem -> problem.health().is(HealthReason.DEPENDENCY_FAILED))
+          .thenComparing(problem -> problem.health().isAny(EFFECTS))
           .thenComparing(Problem::name);
 
   private StatusViews() {}
