@@ -225,6 +225,10 @@ public final class LeaseManager {
     }
     @Nullable Duration stopAfter = isolation.stopAfter();
     long contactAt = Math.max(lastContactAt, assignedAt.getOrDefault(task.id(), 0L));
+    if (lease != null) {
+      // An extended lease also postpones the graceful stop.
+      contactAt = Math.max(contactAt, deadlines.getOrDefault(task.id(), 0L) - lease.toMillis());
+    }
     if (stopAfter != null && now - contactAt > stopAfter.toMillis()) {
       String reason = "no manager responded for " + formatDuration(stopAfter);
       return new LeaseStatus(reason, reason, false);

@@ -109,6 +109,19 @@ class LeaseManagerTest {
   }
 
   @Test
+  void extendedLeasePostponesTheGracefulStop() {
+    AssignedTask graceful = task(9, new IsolationPolicy(Duration.ofSeconds(10), LEASE));
+    leases.track(graceful, true);
+    LeaseRequest request = requestLeases();
+    leases.onGranted(new LeaseGrant(request.number(), request.tasks(), Duration.ofSeconds(50)));
+
+    now += 45_000;
+    assertThat(leases.isFenced(graceful)).isFalse();
+    now++;
+    assertThat(leases.status(graceful, CONTAINER).fenceReason()).contains("no manager responded");
+  }
+
+  @Test
   void delaysTaskStartUntilLeaseIsPublishedToWatchdog() {
     leases.track(singleton, true);
     grant(requestLeases());

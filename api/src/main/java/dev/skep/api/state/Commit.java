@@ -320,14 +320,19 @@ final class Commit {
   }
 
   /**
-   * Extends the leases of a node's singletons when it announces a restart. Only a report that the
-   * node is ready can end the extension, and only after it has expired.
+   * Extends the leases of a node's singletons when it announces a restart, or when a recovery may
+   * have lost that announcement. Only a report that the node is ready can end the extension, and
+   * only after it has expired.
    */
   private @Nullable Instant leasesExtendedAt(Node node, Node.Status reported) {
     Node.Status previous = node.status();
+    boolean restarts =
+        reported.hasDeparture(Node.Departure.Kind.RESTART)
+            && !previous.hasDeparture(Node.Departure.Kind.RESTART);
+    boolean recovered =
+        reported.reconnectBy() != null && !reported.reconnectBy().equals(previous.reconnectBy());
     if (draft.featureLevel() >= FeatureLevel.RESTART_LEASES
-        && reported.hasDeparture(Node.Departure.Kind.RESTART)
-        && !previous.hasDeparture(Node.Departure.Kind.RESTART)
+        && (restarts || recovered)
         && draft.tasksOnNode(node.id()).anyMatch(new DeleteRules(draft)::mayOutliveNode)) {
       return draft.time();
     }

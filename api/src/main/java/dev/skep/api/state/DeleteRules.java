@@ -53,7 +53,7 @@ record DeleteRules(StateDraft draft) {
    * Returns whether the task is a singleton that may keep running on a removed node until its lease
    * expires.
    */
-  private boolean mayOutliveNode(Task task) {
+  boolean mayOutliveNode(Task task) {
     boolean terminated = task.state().isTerminal() && task.state() != TaskState.ORPHANED;
     return !terminated && draft.specOf(task.revision()).task().isolation().lease() != null;
   }

@@ -7,6 +7,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.LeaseGrant;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
@@ -107,10 +108,17 @@ public record SingletonFence(List<Holder> holders, Instant since) {
         .forEach(task -> {
           Duration lease = leases.get(task.revision());
           if (lease != null) {
-            holders.add(new Holder(PlacedTask.of(task, state), lease));
+            holders.add(holder(PlacedTask.of(task, state), lease, state));
           }
         });
     return holders.isEmpty() ? NONE : new SingletonFence(holders, observations.since());
+  }
+
+  /** A node that has been removed no longer shows whether a restart has extended its leases. */
+  private static Holder holder(PlacedTask placed, Duration lease, ClusterState state) {
+    return placed.node().isEmpty() && state.featureLevel() >= FeatureLevel.RESTART_LEASES
+        ? new Holder(placed, Collections.max(List.of(lease, IsolationPolicy.RESTART_LEASE)))
+        : new Holder(placed, lease);
   }
 
   /**

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.controllers.ClusterFixture;
@@ -159,21 +159,21 @@ class SingletonFenceTest {
 
   @Test
   void restartExtendsLeasesOnlyAfterTheUpgradeIsFinalized() {
-    fixture.node("a", Kind.RESTART);
+    fixture.node("a", Node.Departure.Kind.RESTART);
     assertThat(grantedLease()).isEqualTo(LEASE);
 
     fixture.node("a", Node.State.READY).finalizeUpgrade();
-    fixture.node("a", Kind.RESTART).advanceTime(Duration.ofSeconds(5));
+    fixture.node("a", Node.Departure.Kind.RESTART).advanceTime(Duration.ofSeconds(5));
     assertThat(grantedLease()).hasSeconds(55);
     // A repeated announcement does not start the extension again.
-    fixture.advanceTime(Duration.ofSeconds(45)).node("a", Kind.RESTART);
+    fixture.advanceTime(Duration.ofSeconds(45)).node("a", Node.Departure.Kind.RESTART);
     assertThat(grantedLease()).isEqualTo(LEASE);
   }
 
   @Test
   void extensionIsLimitedIfTheLeadersClockIsBehind() {
     fixture.finalizeUpgrade();
-    fixture.node("a", Kind.RESTART).advanceTime(Duration.ofHours(-1));
+    fixture.node("a", Node.Departure.Kind.RESTART).advanceTime(Duration.ofHours(-1));
 
     assertThat(grantedLease()).isEqualTo(IsolationPolicy.RESTART_LEASE);
   }
@@ -182,7 +182,10 @@ class SingletonFenceTest {
   @ValueSource(booleans = {false, true})
   void replacementWaitsForExtendedLeaseEvenAfterTheNodeHasReturned(boolean election) {
     fixture.finalizeUpgrade();
-    fixture.node("a", Kind.RESTART).node("a", Node.State.READY).node("a", Node.State.DOWN);
+    fixture
+        .node("a", Node.Departure.Kind.RESTART)
+        .node("a", Node.State.READY)
+        .node("a", Node.State.DOWN);
     createReplacement();
     if (election) {
       fixture.advanceTime(Duration.ofHours(1)).newLeader();
@@ -191,6 +194,24 @@ class SingletonFenceTest {
     fixture.advanceTime(Duration.ofSeconds(60 + 6 + 4).minusMillis(1)).reconcile(restart, slot);
     assertThat(replacement().desired()).isEqualTo(TaskState.READY);
     fixture.advanceTime(Duration.ofMillis(1)).reconcile(restart, slot);
+    assertThat(replacement().desired()).isEqualTo(TaskState.RUNNING);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void extensionIsAssumedAfterARemovalOrARecovery(boolean removal) {
+    fixture.finalizeUpgrade();
+    Node a = fixture.node("a");
+    fixture.apply(new Mutation.ReportNode(a.id(), a.status().withReconnectBy(fixture.now())));
+    fixture.node("a", Node.State.DOWN);
+    createReplacement();
+    if (removal) {
+      fixture.apply(new Mutation.Delete(Kind.NODE, a.id()));
+    }
+
+    fixture.advanceTime(IsolationPolicy.RESTART_LEASE).reconcile(restart, slot);
+    assertThat(replacement().desired()).isEqualTo(TaskState.READY);
+    fixture.advanceTime(Duration.ofSeconds(10)).reconcile(restart, slot);
     assertThat(replacement().desired()).isEqualTo(TaskState.RUNNING);
   }
 
