@@ -69,6 +69,7 @@ public record BuiltImages(Set<String> buildable, Map<String, String> built) {
     ContainerSpec container = desired.task().container();
     String image =
         Optional.ofNullable(built.get(desired.name()))
+            .map(build -> keepName(build, current))
             .or(() -> current.flatMap(live -> lastBuild(desired, live)))
             .orElse(container.image());
     if (image.equals(PushedImage.NOT_BUILT)) {
@@ -79,6 +80,20 @@ public record BuiltImages(Set<String> buildable, Map<String, String> built) {
     return image.equals(container.image())
         ? desired
         : desired.withTask(desired.task().withContainer(container.withImage(image)));
+  }
+
+  /**
+   * Returns the live reference if it has the content of a build. A build is named after one of the
+   * services that share it, and another name would replace the tasks of an unchanged service.
+   */
+  private static String keepName(String build, Optional<ServiceSpec> current) {
+    PushedImage image = PushedImage.parse(build).orElseThrow();
+    return current
+        .flatMap(live -> PushedImage.parse(live.task().container().image()))
+        .filter(
+            live -> live.equals(new PushedImage(live.path(), image.architecture(), image.digest())))
+        .orElse(image)
+        .toString();
   }
 
   private Optional<String> lastBuild(ServiceSpec desired, ServiceSpec live) {

@@ -234,4 +234,27 @@ class ImagePinningTest {
         .apply(new LogEntry(Transaction.of(Samples.id("t"), Samples.create(spec)), Instant.EPOCH))
         .state();
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "cleanup, amd64, a, true",
+    "cleanup, amd64, b, false",
+    "web,     amd64, b, false",
+    "web,     arm64, a, false",
+  })
+  void buildReplacesTheImageOnlyIfItsContentDiffers(
+      String path, String architecture, String digit, boolean kept) {
+    String before = new PushedImage("web", "amd64", "a".repeat(64)).toString();
+    String build = new PushedImage(path, architecture, digit.repeat(64)).toString();
+    ServiceSpec desired = spec(PushedImage.NOT_BUILT, "-");
+    DesiredStack stack =
+        new DesiredStack("s", "", List.of(desired), List.of(), List.of(), List.of());
+
+    DesiredObjects built =
+        new BuiltImages(Set.of(desired.name()), Map.of(desired.name(), build))
+            .applyTo(state(spec(before, "-")), DesiredObjects.of(stack));
+
+    assertThat(built.stacks().getFirst().services().getFirst().task().container().image())
+        .isEqualTo(kept ? before : build);
+  }
 }
