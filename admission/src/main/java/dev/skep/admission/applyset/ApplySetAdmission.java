@@ -10,6 +10,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.images.HeldImages;
+import dev.skep.admission.network.AmbiguousNames;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.node.DashboardRules;
 import dev.skep.admission.payload.BackupPasswords;
@@ -123,6 +124,7 @@ public final class ApplySetAdmission {
     PlacementAdmission.check(state, tx);
     StackOrder.check(state, tx);
     IpCapacityCheck.check(state, tx);
+    AmbiguousNames.check(state, tx);
     StandbyCheck.check(state, tx);
     set.ifPresent(admission -> admission.write(EventReason.SET_APPLIED));
     return tx.build();

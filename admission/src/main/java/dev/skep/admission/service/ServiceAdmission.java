@@ -11,6 +11,7 @@ import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.diff.Removals;
 import dev.skep.admission.images.HeldImages;
+import dev.skep.admission.network.AmbiguousNames;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
@@ -64,6 +65,7 @@ public final class ServiceAdmission {
     PortTransfers.checkAndReorder(state, tx);
     PlacementAdmission.check(state, tx);
     IpCapacityCheck.check(state, tx);
+    AmbiguousNames.check(state, tx);
     StandbyCheck.check(state, tx);
     Resource created = tx.written(Kind.SERVICE, spec.name()).orElseThrow();
     String image = ImageName.of(spec.task().container().image()).displayName();
@@ -110,6 +112,7 @@ public final class ServiceAdmission {
     PortTransfers.checkAndReorder(state, tx);
     PlacementAdmission.check(state, tx);
     IpCapacityCheck.check(state, tx);
+    AmbiguousNames.check(state, tx);
     StandbyCheck.check(state, tx);
     return tx.event(service, EventReason.SERVICE_UPDATED, FieldChange.describeAll(fields)).build();
   }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.Removals;
+import dev.skep.admission.network.AmbiguousNames;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.service.PlacementAdmission;
@@ -74,6 +75,7 @@ public final class StackAdmission {
     PlacementAdmission.checkRollback(state, tx);
     StackOrder.check(state, tx);
     IpCapacityCheck.check(state, tx);
+    AmbiguousNames.check(state, tx);
     StandbyCheck.check(state, tx);
     AdmittedRequest admitted =
         OpenedPortWarnings.addTo(

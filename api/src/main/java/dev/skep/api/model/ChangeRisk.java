@@ -23,6 +23,7 @@ public enum ChangeRisk {
   IMAGE_UPDATE_HELD("A service that follows its tag keeps its digest, although the tag has moved."),
   JOB_AFFECTED("A job runs again, or uses a volume that changes."),
   MANAGED_ELSEWHERE("A Git source or the next apply reverts the change."),
+  NAME_AMBIGUOUS("A service resolves one name to services of several other stacks."),
   NO_EFFECT("A part of the request has no effect."),
   NO_ELIGIBLE_NODE("No node can run a service or hold a floating address."),
   NODE_NAME_IN_USE("A constraint or mount depends on the name of a node."),

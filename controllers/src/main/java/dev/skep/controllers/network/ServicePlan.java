@@ -8,6 +8,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.HostIp;
@@ -77,7 +78,8 @@ final class ServicePlan {
                 tasks(),
                 network.equals(Network.INGRESS) ? routedPorts() : List.of(),
                 network.equals(Network.INGRESS) ? watchedUpdate() : null,
-                network.equals(Network.INGRESS) || service.isRemoving() ? null : slotNames()));
+                network.equals(Network.INGRESS) || service.isRemoving() ? null : slotNames(),
+                Stack.nameIn(spec.labels())));
   }
 
   /** Records a task that waits for a node. Its slot can be above the number of replicas. */

@@ -26,13 +26,20 @@ import java.util.stream.Stream;
  * is forged, so it must not gain that container's access to other networks.
  */
 final class ClientIndex {
+  /**
+   * A task that sends queries.
+   *
+   * @param stack the name of its stack, or empty if it has none
+   */
+  record ClientTask(Id id, String stack) {}
+
   private final List<Zone> zones;
 
   /** The zones of each container. All addresses of one container map to the same list. */
   private final Map<Ipv4, List<Zone>> zonesByAddress = new HashMap<>();
 
   /** The task that has each address. */
-  private final Map<Ipv4, Id> taskByAddress = new HashMap<>();
+  private final Map<Ipv4, ClientTask> taskByAddress = new HashMap<>();
 
   /** The addresses of standalone containers that are also on one of the engine's own networks. */
   private final Set<Ipv4> onEngineNetwork = new HashSet<>();
@@ -48,7 +55,7 @@ final class ClientIndex {
         for (Backend task : service.tasks()) {
           if (!remote.contains(task.address())) {
             zonesByAddress.put(task.address(), attach(tasks, task.id(), zone));
-            taskByAddress.put(task.address(), task.id());
+            taskByAddress.put(task.address(), new ClientTask(task.id(), service.stack()));
           }
         }
       }
@@ -90,7 +97,7 @@ final class ClientIndex {
   }
 
   /** Returns the task that has an address, or empty if the client is not a task on this node. */
-  Optional<Id> taskOf(Ipv4 client) {
+  Optional<ClientTask> taskOf(Ipv4 client) {
     return Optional.ofNullable(taskByAddress.get(client));
   }
 

@@ -5,6 +5,7 @@ import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.net.dns.ClientIndex.ClientTask;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A name is looked up on each of the client's networks, in order of network name. The first
  * network that has an address for the name provides the answer. A name can be qualified with a
  * network: {@code db.shop_default} is {@code db} on the network {@code shop_default}.
+ *
+ * <p>The names of the client's own stack hide all others, even while they have no address.
+ * Otherwise, a copy of a stack could connect to the database of the original.
  */
 public final class DnsRecords {
   /** The records of a node without networks. */
@@ -81,7 +86,7 @@ public final class DnsRecords {
   }
 
   private static DnsAnswer resolveForward(
-      Question question, List<Zone> visibleZones, Optional<Id> client) {
+      Question question, List<Zone> visibleZones, Optional<ClientTask> client) {
     Optional<List<Ipv4>> found = addresses(question.name(), visibleZones, client);
     if (found.isEmpty()) {
       return DnsAnswer.NoRecords.FORWARD;
@@ -98,7 +103,7 @@ public final class DnsRecords {
    * as the separator in {@code name.network}, because both parts can contain dots.
    */
   private static Optional<List<Ipv4>> addresses(
-      String name, List<Zone> visibleZones, Optional<Id> client) {
+      String name, List<Zone> visibleZones, Optional<ClientTask> client) {
     Optional<List<Ipv4>> found = findFirstMatch(name, visibleZones, client);
     for (int dot = name.lastIndexOf('.');
         dot > 0 && found.isEmpty();
@@ -114,10 +119,18 @@ public final class DnsRecords {
   }
 
   private static Optional<List<Ipv4>> findFirstMatch(
-      String name, List<Zone> zones, Optional<Id> client) {
+      String name, List<Zone> zones, Optional<ClientTask> client) {
+    return client
+        .filter(task -> !task.stack().isEmpty())
+        .flatMap(task -> findFirstMatch(zones, zone -> zone.addressesInStack(name, task)))
+        .or(() -> findFirstMatch(zones, zone -> zone.addresses(name, client.map(ClientTask::id))));
+  }
+
+  private static Optional<List<Ipv4>> findFirstMatch(
+      List<Zone> zones, Function<Zone, Optional<List<Ipv4>>> lookup) {
     Optional<List<Ipv4>> known = Optional.empty();
     for (Zone zone : zones) {
-      Optional<List<Ipv4>> match = zone.addresses(name, client);
+      Optional<List<Ipv4>> match = lookup.apply(zone);
       if (match.isPresent() && !match.get().isEmpty()) {
         return match;
       }

@@ -5,13 +5,16 @@ import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The DNS records of one network. They are indexed when the first query needs them. */
 final class Zone {
   private final Overlay overlay;
   private final String network;
+  private final Map<String, NameIndex> stackIndexes = new ConcurrentHashMap<>();
   private volatile @Nullable NameIndex index;
 
   Zone(Overlay overlay) {
@@ -47,6 +50,21 @@ final class Zone {
    */
   Optional<List<Ipv4>> addresses(String name, Optional<Id> client) {
     return index().addresses(name, client);
+  }
+
+  /** Like {@link #addresses}, but considers only the services of the client's stack. */
+  Optional<List<Ipv4>> addressesInStack(String name, ClientIndex.ClientTask client) {
+    return stackIndexes
+        .computeIfAbsent(client.stack(), this::indexStack)
+        .addresses(name, Optional.of(client.id()));
+  }
+
+  private NameIndex indexStack(String stack) {
+    return new NameIndex(
+        overlay
+            .withServices(
+                overlay.services().stream().filter(it -> it.stack().equals(stack)).toList())
+            .withContainers(List.of()));
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.controllers.network.ClusterNetworks;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -318,5 +319,46 @@ class CliNetworksTest {
     assertThat(error("apply", "--strict", "-f", file, "--stack", "s"))
         .contains("a.yml:4:", "host address 127.0.0.1", "omit --strict");
     assertThat(state().services()).isEmpty();
+  }
+
+  private String applyOnNetworks(String stack, String services) throws IOException {
+    cli.write(
+        "names.yml",
+        "{services: {%s}, networks: {a: {external: true}, b: {external: true}}}"
+            .formatted(services));
+    CliResult result = cli.skep("apply", "-f", "names.yml", "-s", stack, "--wait");
+    assertThat(result.code()).as("%s", result).isZero();
+    return result.err();
+  }
+
+  @Test
+  void changeWarnsOnceIfItMakesANameAmbiguousForAService() throws IOException {
+    cli.runOk("network", "create", "a");
+    cli.runOk("network", "create", "b");
+    String service = "%s: {image: x, networks: [%s], deploy: {update_config: {monitor: 1ms}}}";
+    String db = service.formatted("db", "a");
+    applyOnNetworks("shop", db + ", " + service.formatted("web", "a"));
+
+    assertThat(applyOnNetworks("copy", db))
+        .as("each stack has its own")
+        .doesNotContain("refers to");
+    assertThat(applyOnNetworks("app", service.formatted("api", "a, b")))
+        .contains("for service app_api, the name db refers to both copy_db and shop_db");
+    assertThat(applyOnNetworks("app", service.formatted("api", "b, a")))
+        .doesNotContain("refers to");
+    assertThat(applyOnNetworks("blog", service.formatted("web", "b")))
+        .contains("for service app_api, the name web refers to both blog_web and shop_web");
+    assertThat(cli.skep("service", "create", "-d", "--name=tool", "--network=a", "x").err())
+        .contains("for service tool, the name db");
+
+    ClusterState state = state();
+    assertThat(
+            ClusterNetworks.of(state)
+                .forNode(state.nodes().findFirst().orElseThrow().id())
+                .overlays()
+                .stream()
+                .flatMap(overlay -> overlay.services().stream())
+                .map(it -> it.stack() + "/" + it.name()))
+        .contains("shop/shop_db", "copy/copy_db");
   }
 }

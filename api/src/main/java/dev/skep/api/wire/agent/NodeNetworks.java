@@ -194,6 +194,7 @@ public record NodeNetworks(
    * @param update the update whose responses the proxy counts, or null if there is none; set only
    *     on the ingress network
    * @param slots the hostnames of the service's slots, or null if they have none
+   * @param stack the name of the service's stack, or empty if it has none
    */
   @Withers
   public record Service(
@@ -205,7 +206,8 @@ public record NodeNetworks(
       List<Backend> tasks,
       List<Integer> routedPorts,
       @Nullable WatchedUpdate update,
-      @Nullable SlotNames slots)
+      @Nullable SlotNames slots,
+      String stack)
       implements NetworkStateLine, NodeNetworksServiceBuilder.With {
     public Service {
       aliases = List.copyOf(aliases);
@@ -222,7 +224,7 @@ public record NodeNetworks(
         @Nullable Ipv4 address,
         List<IngressPort> ports,
         List<Backend> tasks) {
-      this(id, name, aliases, address, ports, tasks, List.of(), null, null);
+      this(id, name, aliases, address, ports, tasks, List.of(), null, null, "");
     }
 
     /** Returns whether this is the proxy, even if it is being removed and has released its name. */
