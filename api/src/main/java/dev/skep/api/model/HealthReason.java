@@ -91,6 +91,7 @@ public enum HealthReason {
   UPDATE_PAUSED("skep service ps --no-trunc {name}", "see the error of each task"),
   ROLLBACK_PAUSED("skep service ps --no-trunc {name}", "see the error of each task"),
   ROLLED_BACK,
+  IMAGE_ROLLED_BACK,
   PROMOTION_REQUIRED("skep service promote {name}", "continue the update"),
   REQUESTS_FAILING("skep service logs --tail 50 {name}", "see the errors in the logs"),
   IMAGE_LOST("skep image ls", "see which nodes have the pushed images"),

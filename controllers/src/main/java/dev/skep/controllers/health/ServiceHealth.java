@@ -122,7 +122,9 @@ final class ServiceHealth {
       return progressing(HealthReason.REMOVING, "the service is being removed", since);
     }
     if (spec.isTriggeredJob()) {
-      return blockedRun().orElseGet(() -> TriggeredJobHealth.of(service));
+      return blockedRun()
+          .or(this::rolledBackRelease)
+          .orElseGet(() -> TriggeredJobHealth.of(service));
     }
     return failedUpdate()
         .or(() -> worstSlot(HealthView.DEGRADED))
@@ -156,6 +158,20 @@ final class ServiceHealth {
                 .stream())
         .filter(health -> health.is(HealthView.DEGRADED))
         .findFirst();
+  }
+
+  /**
+   * Returns the condition of a triggered job whose release another service has rolled back. The job
+   * has no update that could fail, so nothing else shows the problem before its next run.
+   */
+  private Optional<HealthView> rolledBackRelease() {
+    return new DependencyGate(
+            DependencyGate.of(state, service, revision).unmet().stream()
+                .filter(DependencyGate.Unmet::isRolledBack)
+                .toList())
+        .reason()
+        .map(reason -> degraded(HealthReason.DEPENDENCY_FAILED, reason.message(), changedAt()))
+        .or(() -> RolledBackImage.usedBy(state, spec).map(RolledBackImage::condition));
   }
 
   private Optional<HealthView> unmetDependencyOf(Task task) {
@@ -241,10 +257,7 @@ final class ServiceHealth {
   private boolean needsOperator(DependencyGate.Unmet unmet) {
     Optional<Service> found = state.serviceByName(unmet.service());
     // A dependency that has completed, or runs its previous spec, can be healthy.
-    boolean settled =
-        unmet.reason().has(ReasonCode.TASK_NOT_RESTARTED)
-            || unmet.reason().is(ReasonCode.DEPENDENCY_ROLLED_BACK)
-            || unmet.reason().is(ReasonCode.DEPENDENCY_STACK_ROLLED_BACK);
+    boolean settled = unmet.reason().has(ReasonCode.TASK_NOT_RESTARTED) || unmet.isRolledBack();
     return found.isEmpty()
         || found
             .flatMap(cluster::ofDependency)

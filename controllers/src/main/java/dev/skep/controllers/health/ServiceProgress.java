@@ -209,8 +209,10 @@ public final class ServiceProgress {
             .updateWarning()
             .filter(_ -> outcome.state() == ChangeOutcome.State.CURRENT && outcome.replacesTasks())
             .map(Reason::message);
-    return Stream.concat(
-            portConflict(ReasonCode.PORT_UNAVAILABLE_ON_NODE).stream(), unverified.stream())
+    Optional<String> remainingImage =
+        RolledBackImage.of(state, service).flatMap(RolledBackImage::warning);
+    return Stream.of(portConflict(ReasonCode.PORT_UNAVAILABLE_ON_NODE), unverified, remainingImage)
+        .flatMap(Optional::stream)
         .collect(Collectors.joining("; "));
   }
 

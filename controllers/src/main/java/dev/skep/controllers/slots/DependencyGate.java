@@ -53,7 +53,13 @@ public record DependencyGate(List<Unmet> unmet) {
    * @param service the name of the service that is depended on, or empty if only a user can meet it
    * @param reason the condition and its progress
    */
-  public record Unmet(String service, Reason reason) {}
+  public record Unmet(String service, Reason reason) {
+    /** Returns whether the dependency was rolled back from the spec that is awaited. */
+    public boolean isRolledBack() {
+      return reason.is(ReasonCode.DEPENDENCY_ROLLED_BACK)
+          || reason.is(ReasonCode.DEPENDENCY_STACK_ROLLED_BACK);
+    }
+  }
 
   /** Returns whether tasks are allowed to start. */
   public boolean isOpen() {

@@ -27,7 +27,11 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
    * restored one.
    */
   boolean isRolledBackUnder(Service dependency, ServiceSpec dependent) {
-    if (dependency.update() == null || !dependency.update().isRollback() || revisions.isEmpty()) {
+    // A later change, such as scaling, ends the status of a rollback.
+    boolean rolledBack =
+        dependency.wasRolledBack()
+            || (dependency.update() != null && dependency.update().isRollback());
+    if (!rolledBack || revisions.isEmpty()) {
       return false;
     }
     ServiceSpec restored = state.spec(dependency.id()).orElseThrow();

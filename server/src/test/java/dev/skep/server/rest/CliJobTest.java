@@ -33,6 +33,20 @@ class CliJobTest {
             resources: {limits: {memory: 64m}}
       """;
 
+  private static final String RELEASE =
+      """
+      services:
+        web:
+          image: %1$s
+          deploy:
+            update_config: {monitor: 200ms, failure_action: rollback}
+            rollback_config: {monitor: 10ms}
+      jobs:
+        backup: {image: "backup:1", triggers: {manual: true}}
+        report: {image: "%1$s", triggers: {manual: true}}
+        cleanup: {image: "%1$s", triggers: {manual: true}, depends_on: [web]}
+      """;
+
   @TempDir Path directory;
 
   private CliFixture cli;
@@ -220,5 +234,58 @@ class CliJobTest {
     cli.write("shop.yml", STACK.replace("environment: [FORMAT=pdf]", "deploy: {}"));
 
     assertThat(cli.skep("apply", "-f", "shop.yml", "-s", "shop").err()).contains("under 'x-skep'");
+  }
+
+  /** Applies a release whose web service is rolled back, and returns the command's messages. */
+  private String applyBrokenRelease() throws IOException {
+    apply(RELEASE.formatted("app:1"));
+    cli.revision();
+    cli.write("shop.yml", RELEASE.formatted(InMemoryManager.BROKEN_IMAGE));
+    CliResult failed = cli.skep("apply", "-f", "shop.yml", "-s", "shop", "--wait");
+    assertThat(failed.code()).as("%s", failed).isEqualTo(3);
+    cli.revision();
+    return failed.err();
+  }
+
+  @Test
+  void jobThatKeepsARolledBackImageIsDegradedUntilTheStackIsRolledBack() throws IOException {
+    assertThat(applyBrokenRelease())
+        .contains("the rolled-back image remains in shop_report; ", "skep stack rollback shop");
+
+    assertThat(cli.skep("status").out()).contains("shop_report", "ImageRolledBack");
+    assertThat(cli.runOk("describe", "service", "shop_backup")).doesNotContain("Degraded");
+
+    cli.runOk("stack", "rollback", "shop", "--wait");
+    assertThat(cli.runOk("service", "ls")).doesNotContain("Degraded");
+  }
+
+  @Test
+  void jobDoesNotRunTheReleaseThatItsDependencyRolledBack() throws IOException {
+    applyBrokenRelease();
+    // Scaling ends the status of the rollback, but does not fix the dependency.
+    cli.runOk("service", "scale", "shop_web=2");
+    cli.runOk("job", "run", "shop_cleanup");
+    cli.revision();
+
+    assertThat(cli.runOk("job", "history", "shop_cleanup")).contains("update was rolled back");
+  }
+
+  @Test
+  void idleJobReportsThatItsDependencyWasRolledBack() throws IOException {
+    applyBrokenRelease();
+    assertThat(cli.runOk("describe", "service", "shop_cleanup")).contains("DependencyFailed");
+
+    apply(RELEASE.formatted("app:2"));
+    cli.runOk("job", "run", "shop_cleanup", "--wait");
+  }
+
+  @Test
+  void rollbackOfAManualUpdateDoesNotDegradeAJob() throws IOException {
+    apply(RELEASE.formatted("app:1"));
+    cli.runOk("service", "update", "--image=app:2", "shop_web");
+    cli.revision();
+    cli.skep("service", "update", "--image=" + InMemoryManager.BROKEN_IMAGE, "shop_web");
+
+    assertThat(cli.runOk("service", "ls")).containsOnlyOnce("RolledBack");
   }
 }

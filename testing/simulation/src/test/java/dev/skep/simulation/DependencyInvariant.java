@@ -252,7 +252,8 @@ final class DependencyInvariant implements Invariant {
     return state
         .serviceByName(dependency.service())
         .filter(_ -> dependency.required())
-        .filter(found -> found.update() != null && found.update().isRollback())
+        .filter(found ->
+            found.wasRolledBack() || (found.update() != null && found.update().isRollback()))
         .flatMap(found -> state.spec(found.id()))
         .flatMap(restored -> applied.filter(it -> !it.spec().hasSameTaskConfig(restored)))
         .isPresent();

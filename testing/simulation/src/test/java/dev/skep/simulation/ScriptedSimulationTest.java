@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTest.Script> {
   private static final List<Consumer<Script>> SCRIPTS =
       List.of(
+          Script::dependentWaitsUntilAnApplyAcceptsARollback,
           Script::pausedUpdateStaysPausedWhenItIsScaled,
           Script::rolledBackUpdateIsAttemptedAgain,
           Script::abandonedReplacementIsReported,
@@ -256,6 +257,24 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       Dependency onDb =
           new Dependency("shop_db", Dependency.Condition.SERVICE_HEALTHY, true, false);
       deploy(spec("shop_db"), web(SpecModifier.dependsOn(onDb)));
+    }
+
+    void dependentWaitsUntilAnApplyAcceptsARollback() {
+      SpecModifier rollsBack = onFailure(FailureAction.ROLLBACK, 0);
+      SpecModifier onWeb =
+          SpecModifier.dependsOn(
+              new Dependency(WEB, Dependency.Condition.SERVICE_HEALTHY, true, false));
+      ServiceSpec updated = spec("shop_worker", onWeb, image(SpecGenerator.image(2)));
+      deploy(web(rollsBack), spec("shop_worker", onWeb));
+      commit(apply(web(rollsBack, CRASHING), updated));
+      awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
+
+      commit(ServiceOperations.scale(WEB, 3));
+      converge();
+      assertThat(state().serviceByName(updated.name()).orElseThrow().update()).isNull();
+
+      commit(apply(web(rollsBack), updated));
+      converge();
     }
 
     /** A request can commit after a controller has planned, and before the plan commits. */
