@@ -17,6 +17,8 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.SpecChange;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.slots.DependencyGate;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -102,11 +104,34 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     }
     HealthView view = condition();
     boolean failed =
-        ServiceHealth.hasFailed(view) && (view.isAny(FINAL_REASONS) || isFailure.test(service));
+        ServiceHealth.hasFailed(view)
+            && (isFinal(service, new HashSet<>()) || isFailure.test(service));
     // The runs of a triggered job are not part of a rollout.
     return view.is(HealthView.HEALTHY) || service.jobHistory() != null
         ? requests()
         : outcome(failed ? FAILED : PROGRESSING, view.message(), view.reason());
+  }
+
+  /**
+   * Returns whether a service stays degraded until someone changes it or one of its dependencies. A
+   * Git source that has not applied the same commit yet may still fix a dependency.
+   */
+  private boolean isFinal(Service degraded, Set<Id> visited) {
+    HealthView view = health.ofTasks(degraded);
+    if (!view.is(HealthReason.DEPENDENCY_FAILED) || !visited.add(degraded.id())) {
+      return view.isAny(FINAL_REASONS);
+    }
+    ClusterState state = health.state();
+    ServiceRevision revision = state.serviceRevision(degraded.revision()).orElseThrow();
+    List<DependencyGate.Unmet> unmet = DependencyGate.of(state, degraded, revision).unmet();
+    return unmet.stream().noneMatch(it -> it.reason().is(ReasonCode.DEPENDENCY_SOURCE_BEHIND))
+        && unmet.stream()
+            .anyMatch(it ->
+                it.isRolledBack()
+                    || state
+                        .serviceByName(it.service())
+                        .filter(dependency -> isFinal(dependency, visited))
+                        .isPresent());
   }
 
   private RolloutProgress endedBy(SpecChange later, boolean failedBefore) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.admission.images.TagGroup;
 import dev.skep.admission.images.TagObservation;
 import dev.skep.admission.stack.ImageUpdateAdmission;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.util.Futures;
 import dev.skep.server.GitServer;
@@ -26,10 +27,13 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows tags with the CLI, an in-memory manager, and a fake registry. */
 class CliImageUpdateTest {
@@ -383,14 +387,8 @@ class CliImageUpdateTest {
 
   @Test
   void suspendedSourceHoldsADigestAndSelfHealingKeepsItsRollback() throws Exception {
-    InMemoryManager manager = cli.manager();
-    GitSyncTask sync =
-        new GitSyncTask(
-            cluster ->
-                new ManifestSynchronizer(cluster, new GitClient(), resolver, manager.auditLog()),
-            manager.clock());
     try (GitServer server = new GitServer(directory.resolve("git"));
-        LeaderTaskRunner _ = manager.run(sync)) {
+        LeaderTaskRunner _ = runGitSync()) {
       GitServer.Repository repository = server.create("deploy");
       repository.write("s/compose.yml", STACK.formatted("")).push("Deploy");
       cli.runOk("git", "add", "prod", repository.httpUrl(), "--self-heal", "--timeout=30s");
@@ -406,5 +404,106 @@ class CliImageUpdateTest {
       cli.runOk("git", "sync", "prod");
       assertThat(digests()).containsOnly(digest(1));
     }
+  }
+
+  @Test
+  void failedMigrationHoldsOnlyTheJobsThatAwaitIt() throws Exception {
+    cli.write(
+        "compose.yml",
+        """
+        services:
+          migrate: {image: '%1$s', pull_policy: every_1h, restart: 'no'}
+        jobs:
+          independent: {image: '%1$s', triggers: {manual: true}}
+          report:
+            image: '%1$s'
+            triggers: {manual: true}
+            depends_on: {migrate: {condition: service_completed_successfully}}
+        """
+            .formatted(APP));
+    cli.runOk("apply", "-f", "compose.yml", "-s", "s");
+    cli.manager().completeRunningTasks("s_migrate");
+    cli.runOk("wait", "stack", "s", "--timeout=1m");
+    cli.revision();
+    cli.manager().breakImage(APP + "@" + digest(2));
+    push(2);
+    check();
+
+    assertThat(digests()).as(cli.runOk("image", "outdated")).containsOnly(digest(2));
+    cli.runOk("job", "run", "s_independent", "--wait");
+    cli.runOk("job", "run", "s_report");
+    cli.revision();
+    assertThat(cli.runOk("job", "history", "s_report")).contains("waiting for service s_migrate");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rollback", "pause"})
+  void commitFailsWithoutItsTimeoutIfItAwaitsAFailedUpdate(String action) throws Exception {
+    String stack =
+        """
+        x-skep: {depends_on: [%s]}
+        services:
+          web:
+            image: registry.example/app:%d
+            pull_policy: every_1h
+            deploy:
+              update_config: {monitor: 200ms, failure_action: %s}
+              rollback_config: {monitor: 10ms}
+        """;
+    InMemoryManager manager = cli.manager();
+    registry.push("registry.example/app:2", digest(2));
+    registry.push("registry.example/app:3", digest(3));
+    manager.breakImage("registry.example/app:2@" + digest(2));
+    try (GitServer server = new GitServer(directory.resolve("git"));
+        LeaderTaskRunner _ = runGitSync()) {
+      GitServer.Repository repository = server.create("deploy");
+      IntConsumer release =
+          version ->
+              repository
+                  .write("a/compose.yml", stack.formatted("", version, action))
+                  .write("b/compose.yml", stack.formatted("a", version, action))
+                  .write("c/compose.yml", stack.formatted("b", version, action))
+                  .push("Release " + version);
+      release.accept(1);
+      for (String source : List.of("a", "b", "c")) {
+        cli.runOk("git", "add", source, repository.httpUrl(), "--path", source, "--timeout=30s");
+      }
+
+      release.accept(2);
+      for (String source : List.of("a", "b", "c")) {
+        assertThat(cli.skep("git", "sync", source, "--timeout=10s").code()).isEqualTo(3);
+        assertThat(outcome(source).isFailure()).as(source).isTrue();
+      }
+
+      // The fix can reach the dependents before their dependency.
+      release.accept(3);
+      for (String source : List.of("c", "b")) {
+        cli.skep("git", "sync", source, "--timeout=1s");
+        assertThat(outcome(source)).as(source).isEqualTo(RolloutOutcome.PROGRESSING);
+      }
+      cli.runOk("git", "sync", "a");
+      await().until(() -> outcome("c") == RolloutOutcome.CONVERGED);
+    }
+  }
+
+  private RolloutOutcome outcome(String source) {
+    return cli.manager()
+        .store()
+        .state()
+        .gitSources()
+        .filter(it -> it.meta().name().equals(source))
+        .flatMap(it -> it.lastApplied().stream())
+        .findFirst()
+        .orElseThrow()
+        .outcome();
+  }
+
+  private LeaderTaskRunner runGitSync() {
+    InMemoryManager manager = cli.manager();
+    return manager.run(
+        new GitSyncTask(
+            cluster ->
+                new ManifestSynchronizer(cluster, new GitClient(), resolver, manager.auditLog()),
+            manager.clock()));
   }
 }
