@@ -184,7 +184,7 @@ class CliViewsTest {
     assertThat(cli.runOk("version", "--format", "{{.Client.Version}}"))
         .isEqualTo(SkepVersion.current() + "\n");
     assertThat(cli.runOk("version", "--format", "{{.Server.Version}}"))
-        .matches("\\d+\\.\\d+\\.\\S+\n");
+        .isEqualTo(InMemoryManager.VERSION + "\n");
     assertThat(cli.runOk("version", "-o", "json")).containsSubsequence("client", "server");
   }
 

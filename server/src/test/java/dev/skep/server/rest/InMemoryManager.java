@@ -113,6 +113,9 @@ import org.jspecify.annotations.Nullable;
  * single thread.
  */
 public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
+  /** The version that the nodes report. It is not the CLI's, so a test can distinguish them. */
+  static final String VERSION = "0.1.0";
+
   @SuppressWarnings("TimeInStaticInitializer") // The root is valid for years.
   static final ClusterCa CA = ClusterCa.create(Instant.now(), new SecureRandom());
 
@@ -377,7 +380,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         Map.of(),
         List.of("Volume/local"),
         "simulated",
-        "0.1.0",
+        VERSION,
         "",
         List.of(),
         VolumeInventory.EMPTY,
@@ -774,7 +777,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public CompletionStage<Backup> backup() {
     return CompletableFuture.completedStage(
-        new Backup(clock.instant(), "0.1.0", clusterKey.text(), cluster().store().state()));
+        new Backup(clock.instant(), VERSION, clusterKey.text(), cluster().store().state()));
   }
 
   @Override

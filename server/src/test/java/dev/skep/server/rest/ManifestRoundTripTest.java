@@ -428,4 +428,21 @@ class ManifestRoundTripTest {
       case Scalar scalar -> JsonWriter.compact(scalar);
     };
   }
+
+  @Test
+  void scalarClaimsAreEquivalentToTheExportedLists() throws IOException {
+    String scalars = fixture;
+    for (Map.Entry<String, String> claim :
+        Map.of(
+                "email: [\"*@example.com\"]", "email: \"*@example.com\"",
+                "repository_id: [\"4711\"]", "repository_id: 4711",
+                "ref_protected: [\"true\"]", "ref_protected: true")
+            .entrySet()) {
+      assertThat(scalars).contains(claim.getKey());
+      scalars = scalars.replace(claim.getKey(), claim.getValue());
+    }
+    original.write("scalars.yml", scalars);
+
+    assertUpToDate(original, "scalars.yml");
+  }
 }
