@@ -65,7 +65,16 @@ class RoutedPortMonitorTest {
     Backend task = new Backend(TASK, "web.1", "", ADDRESS, Backend.State.SERVING, "");
     NodeNetworks.Service service =
         new NodeNetworks.Service(
-            SERVICE, "web", List.of(), null, List.of(), List.of(task), List.of(ports), null, null);
+            SERVICE,
+            "web",
+            List.of(),
+            null,
+            List.of(),
+            List.of(task),
+            List.of(ports),
+            null,
+            null,
+            "");
     Overlay ingress =
         new Overlay(
             new Id(0, 3),

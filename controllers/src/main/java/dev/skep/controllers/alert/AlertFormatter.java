@@ -29,13 +29,21 @@ record AlertFormatter(ProblemIndex index) {
         problems.size() == 1
             ? ""
             : ", with " + Strings.pluralize(problems.size() - 1, "related problem");
+    // A pager shows only the summary, which must tell whether visitors are affected.
+    String outage =
+        problems.stream()
+            .skip(1)
+            .filter(ProblemGroup::isFailingRoute)
+            .findFirst()
+            .map(it -> "; " + label(it.kind(), it.name()) + " is failing")
+            .orElse("");
     return new AlertMessage(
         id,
         AlertMessage.Status.FIRING,
         index.now(),
         cause.health().reason(),
-        "%s is degraded (%s)%s"
-            .formatted(label(cause.kind(), cause.name()), cause.health().reason(), others),
+        "%s is degraded (%s)%s%s"
+            .formatted(label(cause.kind(), cause.name()), cause.health().reason(), others, outage),
         details(
             problems.stream()
                 .map(it -> label(it.kind(), it.name()) + ": " + it.health().message())),

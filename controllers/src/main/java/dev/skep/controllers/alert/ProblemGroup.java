@@ -83,17 +83,22 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
           .filter(it ->
               it.health().is(HealthReason.MANAGER_UNREACHABLE)
                   || it.health().is(HealthReason.MANAGER_ALARM));
-    } else if (problem.kind().equals(ProblemIndex.ROUTE)) {
-      boolean failsRequests =
-          health.is(HealthReason.SERVICE_UNAVAILABLE) || health.is(HealthReason.REQUESTS_FAILING);
+    } else if (isFailingRoute(problem)) {
       return index.owner(problem).stream()
           .flatMap(service -> index.of(ProblemIndex.key(service)).stream())
           .filter(it ->
-              failsRequests
-                  && (it.health().is(HealthReason.CRASH_LOOP)
-                      || it.health().is(HealthReason.REQUESTS_FAILING)));
+              it.health().is(HealthReason.CRASH_LOOP)
+                  || it.health().is(HealthReason.REQUESTS_FAILING));
     }
     return Stream.empty();
+  }
+
+  /** Returns whether a problem is that of a route whose clients get errors. */
+  static boolean isFailingRoute(Problem problem) {
+    return problem.kind().equals(ProblemIndex.ROUTE)
+        && problem
+            .health()
+            .isAny(List.of(HealthReason.SERVICE_UNAVAILABLE, HealthReason.REQUESTS_FAILING));
   }
 
   static Cause newCause(String kind, String id, String name, String reason) {

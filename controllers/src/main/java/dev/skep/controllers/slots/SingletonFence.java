@@ -213,7 +213,7 @@ public record SingletonFence(List<Holder> holders, Instant since) {
   }
 
   /** Returns the requested tasks whose leases can be granted or renewed on the node. */
-  static List<Id> grantableLeases(ClusterState state, Id node, List<Id> requested) {
+  public static List<Id> grantableLeases(ClusterState state, Id node, List<Id> requested) {
     Optional<Node> member = state.node(node);
     return member.isEmpty()
         ? List.of()

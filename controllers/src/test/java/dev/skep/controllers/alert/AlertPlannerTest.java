@@ -232,6 +232,14 @@ class AlertPlannerTest {
   }
 
   @Test
+  void summaryNamesAFailingRoute() {
+    run(70, fail("c"), degraded("route", "shop.test", HealthReason.SERVICE_UNAVAILABLE));
+
+    assertThat(received.getFirst().summary())
+        .isEqualTo("node c is degraded (Down), with 1 related problem; route shop.test is failing");
+  }
+
+  @Test
   void proxyAndTheAddressThatNeedsItShareAnAlert() {
     cluster.service(ProxyService.NAME, 1);
     Problem proxy = service(ProxyService.NAME, IMAGE_ERROR);
