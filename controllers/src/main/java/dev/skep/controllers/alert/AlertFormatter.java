@@ -1,6 +1,5 @@
 package dev.skep.controllers.alert;
 
-import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState.Cause;
@@ -8,6 +7,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.DashboardLinks;
 import dev.skep.api.value.Strings;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView.Problem;
 import java.util.List;
 import java.util.Locale;

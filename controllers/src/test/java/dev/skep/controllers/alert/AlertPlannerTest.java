@@ -14,7 +14,6 @@ import static dev.skep.api.model.HealthReason.STARTING;
 import static dev.skep.api.model.HealthReason.VOLUME_UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState;
@@ -25,6 +24,7 @@ import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
