@@ -15,6 +15,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackExpiry;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
@@ -115,7 +116,11 @@ final class StackRetention {
         contents(owned(state, Kind.CONFIG, name), pruned, specs),
         tx.request().requester(),
         0,
-        stack.map(Stack::expiry).map(StackExpiry::ttl).orElse(null));
+        stack.map(Stack::expiry).map(StackExpiry::ttl).orElse(null),
+        stack
+            .filter(_ -> state.featureLevel() >= FeatureLevel.RESTORED_STACK_IDS)
+            .map(Stack::id)
+            .orElse(null));
   }
 
   static Stream<Resource> owned(ClusterState state, Kind kind, String stack) {

@@ -100,6 +100,7 @@ public final class StackTransition {
           });
       tx.event(copy.asStack(), cause.eventReason(), "restored after its removal");
     } else {
+      Optional.ofNullable(copy.stack()).ifPresent(stack::reuseId);
       applyWithCause(staged, cause, Optional.ofNullable(copy.ttl()));
     }
     StackRetention.discard(tx, copy);

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
@@ -54,6 +55,7 @@ final class StackWriter {
   private final Optional<Stack> existing;
   private final int sizeBefore;
   private final int changesBefore;
+  private Metadata metaIfNew;
 
   /**
    * The cause of a change to a stack.
@@ -90,6 +92,12 @@ final class StackWriter {
     existing = state.stackByName(desired.name());
     sizeBefore = tx.size();
     changesBefore = tx.changes().size();
+    metaIfNew = tx.newMetadata(Kind.STACK, desired.name(), Map.of());
+  }
+
+  /** Gives a restored stack its earlier ID, so that its apply set still owns it. */
+  void reuseId(Id id) {
+    metaIfNew = metaIfNew.withId(id);
   }
 
   /** Returns the stack's latest revision, or empty for a new stack. */
@@ -114,9 +122,7 @@ final class StackWriter {
     Stack.Revision next = next(parts, files, cause);
     Stack stack =
         new Stack(
-            existing
-                .map(Stack::meta)
-                .orElseGet(() -> tx.newMetadata(Kind.STACK, desired.name(), Map.of())),
+            existing.map(Stack::meta).orElse(metaIfNew),
             desired.manifest(),
             history(next),
             null,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.ContainerSpec;
@@ -15,11 +16,13 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -72,6 +75,22 @@ class DriftReportTest {
         .singleElement()
         .asString()
         .startsWith("service shop_web: removed (root@test: ");
+  }
+
+  @Test
+  void restoredStackBelongsToItsSourceAgain() {
+    cluster.and(List.of(new Mutation.RaiseFeatureLevel(FeatureLevel.RESTORED_STACK_IDS)));
+    Service web = cluster.service("shop_web");
+    cluster.request((state, request) -> StackAdmission.remove(state, request, "shop"));
+    cluster.and(
+        List.of(
+            new Mutation.Delete(Kind.SERVICE, web.id()),
+            new Mutation.Delete(Kind.STACK, cluster.stack().id())));
+
+    cluster.request(
+        (state, request) -> StackAdmission.rollback(state, request, "shop", OptionalLong.empty()));
+
+    assertThat(cluster.state().gitSourceOf(cluster.stack())).isPresent();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.PayloadVersion;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param removedBy the caller that removed the stack
  * @param sizeBytes the approximate size, including the content of secrets and configs
  * @param ttl the stack's time to live, or null if it was permanent
+ * @param stack the ID of the stack object, by which an apply set owns it, or null if it is unknown
  */
 @Withers
 public record RemovedStack(
@@ -43,7 +45,8 @@ public record RemovedStack(
     List<Content> configs,
     String removedBy,
     long sizeBytes,
-    @Nullable Duration ttl)
+    @Nullable Duration ttl,
+    @SinceLevel(2) @Nullable Id stack)
     implements Resource, RemovedStackBuilder.With {
   /** How long a removed stack can be restored. */
   public static final Duration RETENTION = Duration.ofDays(7);

@@ -134,6 +134,7 @@ class VolumeSchedulingTest {
             List.of(),
             "admin",
             0,
+            null,
             null);
     fixture.removeService("db").put(copy);
     cluster.settleAfter(Duration.ofMinutes(1));

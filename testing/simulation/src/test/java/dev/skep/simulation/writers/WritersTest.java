@@ -212,6 +212,7 @@ class WritersTest {
           "RemovedStack.removedBy",
           "RemovedStack.sizeBytes",
           "RemovedStack.ttl",
+          "RemovedStack.stack",
           "VolumeCleanup.stack",
           "Blob.content");
 
