@@ -60,6 +60,10 @@ public record DriftReport(ClusterState state, GitSource source) {
   public List<Difference> of(List<ObjectChange> plan) {
     return plan.stream()
         .filter(change -> change.isChange() && change.kind() != Kind.STACK)
+        // A summary names only the first difference, and a missing service is the worst one.
+        .sorted(
+            Comparator.comparing(
+                it -> it.kind() != Kind.SERVICE || it.action() != ObjectChange.Action.CREATED))
         .flatMap(this::differences)
         .limit(GitSource.MAX_DRIFT)
         .map(this::keepAuthor)

@@ -204,8 +204,13 @@ public record RolloutProgress(
       RolloutOutcome recorded,
       Predicate<Service> isFailure) {
     return revisions.stream()
-        .map(revision ->
-            AppliedService.of(health, revision)
+        .map(revision -> AppliedService.of(health, revision))
+        // Among equal outcomes, prefer a service to those that wait for it.
+        .sorted(
+            Comparator.comparing(found ->
+                found.filter(it -> ServiceHealth.awaitsDependency(it.condition())).isPresent()))
+        .map(found ->
+            found
                 .map(service -> service.progress(recorded.isFailure(), isFailure))
                 .orElse(new RolloutProgress(SUPERSEDED, "one of its services was removed")))
         .min(Comparator.comparingInt(progress -> WORST_FIRST.indexOf(progress.outcome)))

@@ -245,7 +245,18 @@ final class ServiceHealth {
             : degraded(
                 HealthReason.DEPENDENCY_FAILED,
                 describeOutdated() + failed.message(),
-                changedAt()));
+                failedSince(failed)));
+  }
+
+  /** The wait for a dependency counts as a failure only from the time at which it failed. */
+  private Instant failedSince(DependencyGate failed) {
+    return failed.unmet().stream()
+        .flatMap(unmet -> state.serviceByName(unmet.service()).stream())
+        .flatMap(dependency -> cluster.ofDependency(dependency).stream())
+        .map(HealthView::since)
+        .min(Comparator.naturalOrder())
+        .filter(changedAt()::isBefore)
+        .orElse(changedAt());
   }
 
   /** Returns whether a condition is caused by another service. */
