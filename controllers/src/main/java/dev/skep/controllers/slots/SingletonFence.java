@@ -131,6 +131,27 @@ public record SingletonFence(List<Holder> holders, Instant since) {
   }
 
   /**
+   * Names the singleton services that have a lease holder, which stop without a quorum. Returns
+   * empty if there are none.
+   *
+   * @param maxLease excludes the services with a longer lease
+   */
+  public static Optional<String> describeHolders(ClusterState state, Duration maxLease) {
+    List<String> names =
+        state
+            .activeServices()
+            .filter(service ->
+                forService(service.id(), state, Observations.none()).holders().stream()
+                    .anyMatch(holder -> holder.lease().compareTo(maxLease) <= 0))
+            .map(service -> service.meta().name())
+            .sorted()
+            .toList();
+    return names.stream()
+        .findFirst()
+        .map(first -> first + (names.size() == 1 ? "" : " and " + (names.size() - 1) + " more"));
+  }
+
+  /**
    * Returns whether a task belongs to a singleton, is assigned to a node and has not terminated.
    */
   public static boolean mayHoldLease(ClusterState state, Task task) {

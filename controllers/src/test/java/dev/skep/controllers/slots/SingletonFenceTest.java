@@ -215,6 +215,15 @@ class SingletonFenceTest {
     assertThat(replacement().desired()).isEqualTo(TaskState.RUNNING);
   }
 
+  @Test
+  void namesTheSingletonsThatAnOutageOfTheManagersStops() {
+    fixture.service("web", 1).tasks("web", "1 running@a").service("idle", 0, SINGLETON);
+    fixture.service("queue", 1, SINGLETON).tasks("queue", "1 running@b");
+
+    assertThat(SingletonFence.describeHolders(fixture.state(), LEASE)).contains("db and 1 more");
+    assertThat(SingletonFence.describeHolders(fixture.state(), LEASE.minusSeconds(1))).isEmpty();
+  }
+
   private Duration grantedLease() {
     LeaseRequest request = new LeaseRequest(1, List.of(oldTask().id()));
     return SingletonFence.grant(fixture.state(), Samples.id("a"), request, fixture.now())

@@ -10,6 +10,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.value.Strings;
 import dev.skep.controllers.alert.AlertPlanner;
 import dev.skep.controllers.alert.HealthEventPlanner;
+import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -115,8 +116,12 @@ public final class QuorumOutageReporter implements AutoCloseable {
               HealthEventPlanner.SOURCE,
               state.cluster().orElseThrow(),
               EventReason.QUORUM_RESTORED,
-              "the managers had no quorum for about %s; no failed task was replaced and no alert was sent during that time"
-                  .formatted(Strings.pluralize(gap.toMinutes(), "minute")));
+              "the managers had no quorum for about %s%s; no failed task was replaced and no alert was sent during that time"
+                  .formatted(
+                      Strings.pluralize(gap.toMinutes(), "minute"),
+                      SingletonFence.describeHolders(state, gap)
+                          .map(", which stopped singletons (%s)"::formatted)
+                          .orElse("")));
       Futures.await(
           cluster.submit(
               HealthEventPlanner.SOURCE,

@@ -3,6 +3,7 @@ package dev.skep.server.ops.status;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.HealthReason;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -24,6 +25,7 @@ import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RouteCondition;
 import dev.skep.controllers.health.RouteHealth;
 import dev.skep.controllers.health.StandbyHealth;
+import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.server.ops.view.FloatingAddressViews;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -334,7 +336,10 @@ public final class StatusViews {
     return HealthView.degraded(
         HealthReason.NO_QUORUM,
         required
-            + " must be online and healthy; until then, tasks keep running but nothing can be changed",
+            + " must be online and healthy; until then, nothing can be changed, and tasks keep running"
+            + SingletonFence.describeHolders(health.state(), IsolationPolicy.MAX_LEASE)
+                .map(", except for singletons (%s), which stop when their lease expires"::formatted)
+                .orElse(""),
         managers.isEmpty() ? health.now() : health.state().time());
   }
 }
