@@ -7242,7 +7242,7 @@ components:
     RecentRequestsViewCounts:
       description: The requests for one route.
       type: object
-      required: [requests, errors, latencyMillis, isolatedErrors]
+      required: [requests, errors, latencyMillis, isolatedErrors, errorLatencyMillis]
       properties:
         requests:
           type: array
@@ -7266,6 +7266,11 @@ components:
           format: int64
           description: The errors in the longest window that a single client got while others succeeded.
             The lists omit them.
+        errorLatencyMillis:
+          type: integer
+          format: int64
+          description: The average response time in the seconds of the last half minute that had only errors.
+            It is long if the requests time out.
     RegistryView:
       description: A registry login stored in the cluster. The password is never included.
       type: object

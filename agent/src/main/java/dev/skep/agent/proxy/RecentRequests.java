@@ -22,6 +22,8 @@ final class RecentRequests {
 
   private static final long RETENTION_MILLIS = RecentRequestsView.WINDOWS.getLast() * 1_000L;
 
+  private static final long ERROR_LATENCY_MILLIS = 30_000;
+
   /**
    * The increase of a route's counters.
    *
@@ -107,6 +109,21 @@ final class RecentRequests {
     long totalMillis = samples.stream().mapToLong(Sample::totalMillis).sum();
     long isolated = samples.stream().mapToLong(Sample::isolated).sum();
     return new RecentRequestsView.Counts(
-        requests, errors, totalMillis / Math.max(1, sum.requests() + isolated), isolated);
+        requests,
+        errors,
+        totalMillis / Math.max(1, sum.requests() + isolated),
+        isolated,
+        errorLatency(samples, now));
+  }
+
+  private static long errorLatency(List<Sample> samples, long now) {
+    List<Sample> failed =
+        samples.stream()
+            .filter(it -> now - it.atMillis < ERROR_LATENCY_MILLIS)
+            .filter(it -> it.responses.errors() > 0)
+            .filter(it -> it.responses.errors() == it.responses.requests())
+            .toList();
+    return failed.stream().mapToLong(Sample::totalMillis).sum()
+        / Math.max(1, failed.stream().mapToLong(it -> it.responses.errors() + it.isolated).sum());
   }
 }

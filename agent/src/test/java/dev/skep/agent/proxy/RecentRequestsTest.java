@@ -44,4 +44,17 @@ class RecentRequestsTest {
     millis.addAndGet(300_000);
     assertThat(recent.view()).isEqualTo(new RecentRequestsView(500, Map.of()));
   }
+
+  @Test
+  void latencyOfErrorsIsNotDilutedBySuccesses() {
+    AtomicLong millis = new AtomicLong();
+    RecentRequests recent = new RecentRequests(millis::get);
+    recent.record("a.test", new Responses(100, 1), 500, 0);
+    millis.addAndGet(2_000);
+    recent.record("a.test", new Responses(2, 2), 120_000, 0);
+
+    assertThat(recent.view().routes().values())
+        .extracting(it -> it.errorLatencyMillis())
+        .containsExactly(60_000L);
+  }
 }

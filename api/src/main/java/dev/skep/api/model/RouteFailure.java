@@ -12,9 +12,17 @@ import java.time.Instant;
  * @param checkedAt the time of the verdict, which is renewed once after each deployment
  * @param errors the failed requests on which the verdict is based
  * @param requests all requests on which the verdict is based
+ * @param waitedMillis how long the failed requests had waited. The failure began that much earlier
+ *     than the errors.
  */
 public record RouteFailure(
-    String route, Instant since, boolean suspected, Instant checkedAt, long errors, long requests) {
+    String route,
+    Instant since,
+    boolean suspected,
+    Instant checkedAt,
+    long errors,
+    long requests,
+    long waitedMillis) {
   /** Returns the explanation for users. */
   public Reason reason() {
     return ReasonCode.REQUESTS_FAILING.of(route, errors, requests);

@@ -37,7 +37,8 @@ public final class SimulatedProxy {
             windows.stream().map(Responses::requests).toList(),
             windows.stream().map(Responses::errors).toList(),
             12,
-            0);
+            0,
+            12);
     return new RecentRequestsView(Duration.between(start, now).toSeconds(), Map.of(route, counts));
   }
 }

@@ -8,6 +8,8 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.RouteFailure;
+import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.VolumeRecovery;
@@ -141,7 +143,7 @@ public final class AlertPlanner {
         causes.remove(ProblemGroup.key(previous));
         put(previous.withReason(group.cause().reason()));
       } else if (causes.size() < MAX_CAUSES || group.cause().kind().equals("node")) {
-        put(group.cause());
+        put(withWaitedTime(group.cause()));
       } else {
         excess.addAll(group.problems());
         groups.remove(group.key());
@@ -151,6 +153,20 @@ public final class AlertPlanner {
       groups.put(ProblemGroup.key(OVERFLOW), new ProblemGroup(OVERFLOW, excess, false));
       causes.putIfAbsent(ProblemGroup.key(OVERFLOW), OVERFLOW);
     }
+  }
+
+  /** Requests that hang count as errors only at their timeout, so their outage began earlier. */
+  private Cause withWaitedTime(Cause cause) {
+    return cause.reason().equals(HealthReason.REQUESTS_FAILING.wireName())
+            && index.owner(cause.kind(), cause.id()).orElse(null) instanceof Service service
+        ? cause.withTimer(
+            AlertTimers.degradedFor(
+                Duration.ofMillis(
+                    service.routeFailures().stream()
+                        .mapToLong(RouteFailure::waitedMillis)
+                        .max()
+                        .orElse(0))))
+        : cause;
   }
 
   /**

@@ -54,6 +54,11 @@ final class AlertTimers {
             : Collections.max(List.of(timer.hold(), needed)));
   }
 
+  /** Returns a new timer for a problem that has lasted for some time, of which a minute counts. */
+  static Timer degradedFor(Duration time) {
+    return new Timer(Collections.min(List.of(time, DELAY)), null, null, Duration.ZERO);
+  }
+
   /** Returns a timer after its problem has been reported. */
   static Timer reported(Timer timer) {
     return new Timer(Duration.ZERO, null, null, timer.hold().isZero() ? DELAY : timer.hold());

@@ -191,7 +191,13 @@ public final class RouteFailurePlanner {
   }
 
   private RouteFailure failure(String route, Instant since, boolean suspected, Responses evidence) {
-    return new RouteFailure(route, since, suspected, now, evidence.errors(), evidence.requests());
+    long waitedMillis =
+        counts(route).stream()
+            .mapToLong(it -> Math.clamp(it.errorLatencyMillis(), 0, MAX_COUNT))
+            .max()
+            .orElse(0);
+    return new RouteFailure(
+        route, since, suspected, now, evidence.errors(), evidence.requests(), waitedMillis);
   }
 
   private Duration age(Instant time) {

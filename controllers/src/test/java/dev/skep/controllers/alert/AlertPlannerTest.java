@@ -25,6 +25,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.RouteFailure;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -229,6 +230,17 @@ class AlertPlannerTest {
     assertThat(run(600, service("migrate", HealthReason.JOB_FAILED), waiting))
         .containsExactly("FIRING JobFailed");
     assertThat(run(70)).containsExactly("RESOLVED JobFailed");
+  }
+
+  @Test
+  void timeThatFailedRequestsHaveWaitedCountsTowardTheAlert() {
+    RouteFailure hanging =
+        new RouteFailure("shop.test", cluster.now(), false, cluster.now(), 9, 9, 50_000);
+    cluster.apply(new Mutation.ReportRoutes(cluster.service("web").id(), List.of(hanging)));
+    Problem failing = service("web", HealthReason.REQUESTS_FAILING);
+
+    assertThat(run(10, failing)).isEmpty();
+    assertThat(run(10, failing)).containsExactly("FIRING RequestsFailing");
   }
 
   @Test

@@ -287,7 +287,7 @@ class CliRouteTest {
   @Test
   void waitForAFixEndsWhenItsRequestsSucceed() throws IOException {
     cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
-    reportBlog(new RouteFailure("blog.test", Instant.now(), false, Instant.now(), 14, 16));
+    reportBlog(new RouteFailure("blog.test", Instant.now(), false, Instant.now(), 14, 16, 0));
     cli.write(
         "blog.yml", STACK.formatted("{host: blog.test, tls: none}").replace("web:1", "web:2"));
     String[] apply = "apply -f blog.yml -s blog --wait --timeout 1s -o json".split(" ");

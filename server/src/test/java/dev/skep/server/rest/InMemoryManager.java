@@ -878,7 +878,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     commit(
         new Mutation.ReportRoutes(
             store().state().routes(host).getFirst().service(),
-            List.of(new RouteFailure(host, now, false, now.plusSeconds(600), 14, 16))));
+            List.of(new RouteFailure(host, now, false, now.plusSeconds(600), 14, 16, 0))));
   }
 
   void setRouteTraffic(RouteTrafficView traffic) {

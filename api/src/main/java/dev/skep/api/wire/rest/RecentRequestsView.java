@@ -42,9 +42,15 @@ public record RecentRequestsView(
    * @param latencyMillis the average response time in the last five minutes
    * @param isolatedErrors the errors in the longest window that a single client got while others
    *     succeeded. The lists omit them.
+   * @param errorLatencyMillis the average response time in the seconds of the last half minute that
+   *     had only errors. It is long if the requests time out.
    */
   public record Counts(
-      List<Long> requests, List<Long> errors, long latencyMillis, long isolatedErrors) {
+      List<Long> requests,
+      List<Long> errors,
+      long latencyMillis,
+      long isolatedErrors,
+      long errorLatencyMillis) {
     public Counts {
       requests = Immutable.list(requests);
       errors = Immutable.list(errors);
