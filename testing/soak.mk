@@ -5,7 +5,7 @@ SOAK_store = kill power damage damage-stale
 SOAK_simulation = simulation simulation-features mutations fuzz
 SOAK_hosts = $(addprefix share-,$(shell seq 15)) core engine-installed engine-newest pressure compose transcripts keycloak ipvs
 SOAK_data = moves failovers-ext4 failovers-xfs replication chaos endurance
-SOAK_release = package install apt upgrade guest
+SOAK_release = package install apt upgrade guest guest-manager
 
 # The selected parts, as GROUP/PART.
 SOAK_PARTS = $(foreach group,$(or $(GROUP),$(SOAK_GROUPS)),$(addprefix $(group)/, \
@@ -100,3 +100,6 @@ soak-upgrade: ### Upgrade a cluster of the previous release under the workload o
 
 soak-guest: require-root packages ### Install the deb in a virtual machine with Debian's kernel, join it to a cluster, and reboot it
 	@$(SELECT) --tests=GuestHostIT '-Dskep.dist=$(abspath target/dist/skep)'
+
+soak-guest-manager: require-root packages ### Cut the power of a virtual machine while it is the leader and has the primary of a volume
+	@$(SELECT) --tests=GuestManagerIT '-Dskep.dist=$(abspath target/dist/skep)'

@@ -32,6 +32,7 @@ class RotationTest {
           "DatabaseFailoversIT",
           "DatabaseMovesIT",
           "GuestHostIT",
+          "GuestManagerIT",
           "KeycloakIT",
           "NodeRebootIT",
           "PatroniIT",

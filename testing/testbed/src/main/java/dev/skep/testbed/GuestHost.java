@@ -55,11 +55,13 @@ public final class GuestHost {
   private final Host hypervisor;
   private final String address;
   private final Path image;
+  private final ProcessSpec qemu;
 
-  private GuestHost(Host hypervisor, String address, Path image) {
+  private GuestHost(Host hypervisor, String address, Path image, ProcessSpec qemu) {
     this.hypervisor = hypervisor;
     this.address = address;
     this.image = image;
+    this.qemu = qemu;
   }
 
   /**
@@ -79,8 +81,7 @@ public final class GuestHost {
             .text();
     TestBedAddresses addresses = bed.addresses();
     Host hypervisor = bed.newHost("hypervisor", addresses.hypervisor(), _ -> {});
-    hypervisor.boot();
-    hypervisor.start(
+    ProcessSpec qemu =
         ProcessSpec.of(
             PROCESS,
             "sh",
@@ -91,8 +92,24 @@ public final class GuestHost {
             addresses.guest(),
             VirtualSwitch.hardwareAddress(addresses.guest()),
             addresses.gateway(),
-            addresses.registry()));
-    return new GuestHost(hypervisor, addresses.guest(), Path.of(image));
+            addresses.registry());
+    GuestHost guest = new GuestHost(hypervisor, addresses.guest(), Path.of(image), qemu);
+    guest.powerOn();
+    return guest;
+  }
+
+  /**
+   * Disconnects the guest and kills QEMU. The disk keeps only the data that the guest's kernel has
+   * written to it.
+   */
+  public void losePower() {
+    hypervisor.killHard();
+  }
+
+  /** Starts a guest that has lost its power, without {@linkplain #awaitBoot waiting for it}. */
+  public void powerOn() {
+    hypervisor.boot();
+    hypervisor.start(qemu);
   }
 
   /** Returns the IPv4 address, which is reachable from the hosts and from this machine. */

@@ -39,7 +39,7 @@ final class GuestCluster implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
   /** The highest valid value. An emulated daemon needs minutes to restart. */
-  private static final int MISSED_HEARTBEATS = 1_000;
+  static final int MISSED_HEARTBEATS = 1_000;
 
   /** Copies the release $0 to $1. The deb is not compressed, because xz is slow in an emulator. */
   private static final String REPACK =
@@ -63,6 +63,11 @@ final class GuestCluster implements AutoCloseable {
 
   /** Starts the cluster, and returns when the guest is ready for tasks. */
   static GuestCluster start(Path directory) throws IOException {
+    return start(directory, "");
+  }
+
+  /** Starts the cluster, and runs a script on the guest before it installs the deb. */
+  static GuestCluster start(Path directory, String setup) throws IOException {
     assertThat(SshTestBed.RELEASE.resolve("SHA256SUMS"))
         .as("the output of 'make packages'")
         .exists();
@@ -84,7 +89,7 @@ final class GuestCluster implements AutoCloseable {
           new GuestCluster(
               RealCluster.on(bed), guest, ExampleImages.PROBE.publish(bed, Repository.PACKAGES));
       cluster.managers.setMissedHeartbeats(MISSED_HEARTBEATS);
-      cluster.addGuest();
+      cluster.addGuest(setup);
       return cluster;
     } catch (IOException | RuntimeException | AssertionError e) {
       bed.close();
@@ -92,12 +97,12 @@ final class GuestCluster implements AutoCloseable {
     }
   }
 
-  private void addGuest() {
+  private void addGuest(String setup) {
     log("booting the guest");
     guest.awaitBoot();
     log(guest.console());
     log(root("uname -sr; dockerd --version"));
-    log(root("sh /test/install.sh"));
+    log(root(setup + "\nsh /test/install.sh"));
     String instructions = skep("swarm", "join-token", "worker");
     ExecResult joined =
         guest.exec("skep " + instructions.substring(instructions.indexOf("swarm join")));
@@ -108,12 +113,17 @@ final class GuestCluster implements AutoCloseable {
     log("the guest has joined");
   }
 
-  private static void log(String message) {
+  static void log(String message) {
     System.out.printf("%tT %s%n", LocalTime.now(ZoneOffset.UTC), message);
   }
 
   private static String local(String... command) {
     return Command.of(command).run(GuestHost.TIMEOUT).orThrow().text();
+  }
+
+  /** Returns the two managers that use this machine's kernel. */
+  RealCluster managers() {
+    return managers;
   }
 
   GuestHost guest() {

@@ -161,7 +161,7 @@ class StandbyIT {
     assertThat(read(host, VOLUME)).as("the volume on " + host).containsAll(lines);
   }
 
-  private static List<String> read(Host host, String volume) {
+  static List<String> read(Host host, String volume) {
     String data =
         host.docker("volume", "inspect", "--format={{.Mountpoint}}", volume).orThrow().text();
     return host.exec("cat", data + "/log").orThrow().stdout().lines().toList();
