@@ -37,6 +37,7 @@ import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -405,9 +406,13 @@ public final class Agent implements AutoCloseable {
     return reconcilers.terminatedTasks();
   }
 
-  /** Returns whether a task on this node runs only while the managers renew its lease. */
-  public boolean needsLeases() {
-    return !leases.trackedTasks().isEmpty();
+  /** Returns how soon a task stops without a manager, or empty if all tasks keep running. */
+  public Optional<Duration> shortestLease() {
+    return leases.trackedTasks().stream()
+        .map(task -> task.spec().isolation())
+        .flatMap(
+            it -> Stream.concat(it.singletonLease().stream(), Stream.ofNullable(it.stopAfter())))
+        .min(Comparator.naturalOrder());
   }
 
   /** Returns the digests of the network state segments that the next session can reuse. */

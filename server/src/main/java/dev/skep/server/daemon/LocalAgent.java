@@ -473,8 +473,8 @@ final class LocalAgent implements NodeAgent {
   }
 
   @Override
-  public boolean needsLeases() {
-    return agent.needsLeases();
+  public Optional<Duration> shortestLease() {
+    return agent.shortestLease();
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.agent.SessionMessage.Reports;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,9 +41,9 @@ public interface SessionAgent {
    */
   boolean applyNetworks(Networks change);
 
-  /** Returns whether a task on this node runs only while the managers renew its lease. */
-  default boolean needsLeases() {
-    return false;
+  /** Returns how soon a task stops without a manager, or empty if all tasks keep running. */
+  default Optional<Duration> shortestLease() {
+    return Optional.empty();
   }
 
   /** Returns the heartbeat to send now. Must return quickly. */

@@ -27,6 +27,7 @@ import dev.skep.server.cluster.dispatcher.client.ManagerLink.Event;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -233,7 +234,7 @@ public final class SessionClient implements AutoCloseable {
 
   private ReconnectPacing pacing() {
     boolean isManager = managers.all().stream().anyMatch(manager -> manager.node().equals(node));
-    return pacing.forNode(isManager, agent.needsLeases());
+    return pacing.forNode(isManager, agent.shortestLease().isPresent());
   }
 
   private Duration timeout() {
@@ -389,6 +390,17 @@ public final class SessionClient implements AutoCloseable {
     return BACKOFF.jitteredDelayAfter(++failures, random);
   }
 
+  /**
+   * Returns how long to wait for a silent manager. Even if the cluster tolerates many missed
+   * heartbeats, the node must find a new leader before the lease of a task expires.
+   */
+  static Duration silenceTimeout(Duration period, Duration lease, Optional<Duration> taskLease) {
+    return taskLease
+        .map(shortest -> Collections.max(List.of(shortest.dividedBy(3), period.multipliedBy(3))))
+        .filter(limit -> limit.compareTo(lease) < 0)
+        .orElse(lease);
+  }
+
   private void stopAllTasks() {
     agent.onRejected();
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
@@ -445,8 +457,9 @@ public final class SessionClient implements AutoCloseable {
         if (event.isPresent()) {
           return event.get();
         }
-        if (link.idleTime().compareTo(lease) > 0) {
-          throw new IOException("the manager has not responded for " + lease.toMillis() + " ms");
+        Duration timeout = silenceTimeout(period, lease, agent.shortestLease());
+        if (link.idleTime().compareTo(timeout) > 0) {
+          throw new IOException("the manager has not responded for " + timeout.toMillis() + " ms");
         }
       }
     }
