@@ -29,7 +29,7 @@ record AlertFormatter(ProblemIndex index) {
         problems.size() == 1
             ? ""
             : ", with " + Strings.pluralize(problems.size() - 1, "related problem");
-    // A pager shows only the summary, which must tell whether visitors are affected.
+    // A pager shows only the summary, which must show whether visitors are affected.
     String outage =
         problems.stream()
             .skip(1)

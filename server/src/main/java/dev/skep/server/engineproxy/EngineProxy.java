@@ -62,11 +62,21 @@ public final class EngineProxy implements AutoCloseable {
   }
 
   /**
-   * Like {@link #forward(HttpServerRequest, Optional, String)}.
+   * Like {@link #forward(HttpServerRequest, Optional, String)}, for a request that hijacks the
+   * connection and sends its input in frames.
    *
-   * @param join connects the client to the engine if the request hijacks the connection
+   * @param onTruncated see {@link Tunnel#joinFramed}
    */
-  public void forward(
+  public void forwardFramed(
+      HttpServerRequest request,
+      Optional<EngineAddress> address,
+      String uri,
+      Runnable onTruncated) {
+    forward(
+        request, address, uri, (client, engine) -> Tunnel.joinFramed(client, engine, onTruncated));
+  }
+
+  void forward(
       HttpServerRequest request,
       Optional<EngineAddress> address,
       String uri,

@@ -7,7 +7,6 @@ import static io.vertx.core.http.HttpMethod.PUT;
 
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.RunRequest;
-import dev.skep.server.cluster.tunnel.Tunnel;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.HttpExchanges;
@@ -15,15 +14,13 @@ import dev.skep.server.ops.ContainerOperations;
 import dev.skep.server.ops.containers.EngineExecClient;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** API routes for one-off tasks, and for exec, file copy and port forwarding in task containers. */
 final class ContainerRoutes {
@@ -118,22 +115,22 @@ final class ContainerRoutes {
     String execId = execId(context);
     Optional<EngineAddress> engine = containers.localEngine();
     HttpExchanges.channel(request).closeFuture().addListener(_ -> containers.hangUp(execId));
-    forwardLocally(context, engine, "/exec/" + execId + "/start", Tunnel::join);
+    forwardLocally(
+        context,
+        engine,
+        prefix -> context.proxy().forward(request, engine, prefix + "/exec/" + execId + "/start"));
   }
 
+  /** Pauses the request, and passes the path prefix of the engine's API version to an action. */
   private static void forwardLocally(
-      RequestContext context,
-      Optional<EngineAddress> engine,
-      String path,
-      BiConsumer<ChannelHandlerContext, Channel> join) {
-    HttpServerRequest request = context.routing().request();
-    request.pause();
+      RequestContext context, Optional<EngineAddress> engine, Consumer<String> forward) {
+    context.routing().request().pause();
     engine
         .map(EngineExecClient::versionPrefix)
         .orElse(CompletableFuture.completedStage(""))
         .whenComplete((prefix, failure) -> {
           if (failure == null) {
-            context.proxy().forward(request, engine, prefix + path, join);
+            forward.accept(prefix);
           } else {
             context.routing().fail(failure);
           }
@@ -171,9 +168,14 @@ final class ContainerRoutes {
     forwardLocally(
         context,
         engine,
-        attachPath(container),
-        (client, upstream) ->
-            Tunnel.joinFramed(client, upstream, () -> containers.killAfterLostInput(container)));
+        prefix ->
+            context
+                .proxy()
+                .forwardFramed(
+                    context.routing().request(),
+                    engine,
+                    prefix + attachPath(container),
+                    () -> containers.killAfterLostInput(container)));
   }
 
   private static void resizeProcess(RequestContext context) {

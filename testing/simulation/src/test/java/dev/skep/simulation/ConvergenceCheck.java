@@ -82,6 +82,9 @@ final class ConvergenceCheck {
         if (node.get().status().heldUntil() != null) {
           addProblem("node " + host.name() + " is still held back by flap damping");
         }
+        if (node.get().status().leasesExtendedAt() != null) {
+          addProblem("node " + host.name() + " still has extended leases");
+        }
         if (leader(world)
             .filter(dispatcher -> dispatcher.heartbeatAge(host.node()) < MAX_HEARTBEAT_AGE)
             .isEmpty()) {

@@ -234,12 +234,13 @@ final class Simulation {
   }
 
   /**
-   * Returns whether a flapping node, a stalled image pull or an old task justifies a longer period
-   * without commits. {@link WakeUpInvariant} has no such exemptions.
+   * Returns whether a flapping node, an extended lease, a stalled image pull or an old task
+   * justifies a longer period without commits. {@link WakeUpInvariant} has no such exemptions.
    */
   private static boolean isDelayExpected(SimWorld world) {
     ClusterState state = world.consensus().state();
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
+        || state.nodes().anyMatch(node -> node.status().leasesExtendedAt() != null)
         || state.tasks().anyMatch(task -> ServiceConvergenceCheck.waitsForOldTask(state, task))
         || world.hosts().stream().anyMatch(SimHost::isPulling);
   }
