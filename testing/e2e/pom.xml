@@ -5,7 +5,7 @@
   <parent>
     <groupId>dev.skep</groupId>
     <artifactId>skep</artifactId>
-    <version>0.2.0-SNAPSHOT</version>
+    <version>0.2.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>skep-e2e</artifactId>
