@@ -85,6 +85,7 @@ public final class RestoreAdmission {
   private static final Duration FORCED_RECONNECT_TIMEOUT = Duration.ofMinutes(2);
 
   private static final String OPERATION = "restore";
+  private static final String COPY_PREFIX = "copy-of-";
 
   private final Request request;
   private ClusterState state;
@@ -163,7 +164,9 @@ public final class RestoreAdmission {
 
   /**
    * Returns a restored state for a test, which must not report on behalf of the original cluster.
-   * It has no notifications, and its Git sources neither sync nor report commit statuses.
+   * It has no notifications, and its Git sources neither sync nor report commit statuses. The
+   * original's nodes are renamed, so that advice about them, such as to power one off, names no
+   * real host.
    */
   public static ClusterState isolate(ClusterState restored, Request request) {
     RestoreAdmission restore = new RestoreAdmission(restored, request);
@@ -173,6 +176,16 @@ public final class RestoreAdmission {
     for (GitSource source : restored.gitSources().toList()) {
       GitSourceSpec spec = source.spec().withSuspend(true).withReportStatus(null);
       restore.write(tx -> tx.update(source, source.reconfigure(spec)));
+    }
+    for (Node node : restored.nodesById().stream().filter(it -> it.manager() == null).toList()) {
+      Node.Status status = node.status().withMessage("the node belongs to the original cluster");
+      restore.write(tx -> {
+        tx.update(node, node.withMeta(node.meta().withName(COPY_PREFIX + node.meta().name())));
+        tx.mutate(new Mutation.ReportNode(node.id(), status));
+      });
+    }
+    for (Volume volume : restored.volumes().filter(it -> it.node() != null).toList()) {
+      restore.write(tx -> tx.update(volume, volume.withHostname(COPY_PREFIX + volume.hostname())));
     }
     return restore.state;
   }

@@ -322,6 +322,23 @@ class RestoreAdmissionTest {
         .matches(it -> it.spec().suspend() && it.spec().reportStatus() == null);
   }
 
+  @ParameterizedTest
+  @CsvSource({"new", "m1"})
+  void adviceInATestRestoreNamesNoHostOfTheOriginalCluster(String hostname) {
+    Volume data = Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()));
+    fixture.and(
+        List.of(new Mutation.Put(data.boundTo(node(fixture.state(), "m1")).withStamped(true))));
+
+    ClusterState state =
+        RestoreAdmission.isolate(
+            restoreOn(hostname, "10.0.0.9"), new Request(Samples.id("restore"), now, "restore"));
+
+    assertThat(state.node(NEW).orElseThrow().meta().name()).isEqualTo(hostname);
+    assertThat(node(state, "w1").meta().name()).isEqualTo("copy-of-w1");
+    assertThat(node(state, "w1").status().message()).doesNotContain("swarm reconnect");
+    assertThat(state.volumeByName("data").orElseThrow().hostname()).isEqualTo("copy-of-m1");
+  }
+
   @Test
   void tokensOfTheBackupExpireAndCanBeCreatedAgain() {
     Metadata meta = Metadata.of(Samples.id("ci"), "ci", Map.of());
