@@ -4,6 +4,7 @@ import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.AlertMessage.AffectedObject;
 import dev.skep.api.model.AlertState.Cause;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.DashboardLinks;
 import dev.skep.api.value.Strings;
@@ -12,6 +13,7 @@ import dev.skep.api.wire.rest.StatusView.Problem;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -19,6 +21,19 @@ import java.util.stream.Stream;
 record AlertFormatter(ProblemIndex index) {
   /** Maximum number of conditions or events whose text a message includes. */
   private static final int MAX_DETAILS = 4;
+
+  /** The reasons of a route whose clients get errors. */
+  private static final Set<HealthReason> CLIENT_ERRORS =
+      Set.of(
+          HealthReason.SERVICE_UNAVAILABLE,
+          HealthReason.REQUESTS_FAILING,
+          HealthReason.PROXY_UNAVAILABLE,
+          HealthReason.PORT_PUBLISHED,
+          HealthReason.PORT_CLOSED,
+          HealthReason.INVALID_RESPONSES,
+          HealthReason.INVALID_BASIC_AUTH,
+          HealthReason.CERTIFICATE_FAILED,
+          HealthReason.CERTIFICATE_EXPIRED);
 
   private static final Pattern FIRST_LETTER = Pattern.compile("^[A-Z]");
 
@@ -32,8 +47,7 @@ record AlertFormatter(ProblemIndex index) {
     // A pager shows only the summary, which must show whether visitors are affected.
     String outage =
         problems.stream()
-            .skip(1)
-            .filter(ProblemGroup::isFailingRoute)
+            .filter(it -> !isFailingRoute(cause) && isFailingRoute(it))
             .findFirst()
             .map(it -> "; " + label(it.kind(), it.name()) + " is failing")
             .orElse("");
@@ -42,8 +56,13 @@ record AlertFormatter(ProblemIndex index) {
         AlertMessage.Status.FIRING,
         index.now(),
         cause.health().reason(),
-        "%s is degraded (%s)%s%s"
-            .formatted(label(cause.kind(), cause.name()), cause.health().reason(), others, outage),
+        "%s is %s (%s)%s%s"
+            .formatted(
+                label(cause.kind(), cause.name()),
+                isFailingRoute(cause) ? "failing" : "degraded",
+                cause.health().reason(),
+                others,
+                outage),
         details(
             problems.stream()
                 .map(it -> label(it.kind(), it.name()) + ": " + it.health().message())),
@@ -55,6 +74,10 @@ record AlertFormatter(ProblemIndex index) {
             .map(it -> remedy(it.command(), it.description()))
             .orElseGet(AlertFormatter::checkStatus),
         link(index.owner(cause)));
+  }
+
+  private static boolean isFailingRoute(Problem problem) {
+    return problem.kind().equals(ProblemIndex.ROUTE) && problem.health().isAny(CLIENT_ERRORS);
   }
 
   AlertMessage resolved(String id, List<Cause> causes) {

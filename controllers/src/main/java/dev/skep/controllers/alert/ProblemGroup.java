@@ -83,7 +83,7 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
           .filter(it ->
               it.health().is(HealthReason.MANAGER_UNREACHABLE)
                   || it.health().is(HealthReason.MANAGER_ALARM));
-    } else if (isFailingRoute(problem)) {
+    } else if (isRouteOfFailingService(problem)) {
       return index.owner(problem).stream()
           .flatMap(service -> index.of(ProblemIndex.key(service)).stream())
           .filter(it ->
@@ -93,8 +93,7 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
     return Stream.empty();
   }
 
-  /** Returns whether a problem is that of a route whose clients get errors. */
-  static boolean isFailingRoute(Problem problem) {
+  private static boolean isRouteOfFailingService(Problem problem) {
     return problem.kind().equals(ProblemIndex.ROUTE)
         && problem
             .health()

@@ -49,6 +49,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -249,6 +250,19 @@ class AlertPlannerTest {
 
     assertThat(received.getFirst().summary())
         .isEqualTo("node c is degraded (Down), with 1 related problem; route shop.test is failing");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PROXY_UNAVAILABLE, failing",
+    "CERTIFICATE_EXPIRED, failing",
+    "RENEWAL_FAILED, degraded"
+  })
+  void summaryOfARouteShowsWhetherItsClientsGetErrors(HealthReason reason, String expected) {
+    run(70, degraded("route", "shop.test", reason));
+
+    assertThat(received.getFirst().summary())
+        .isEqualTo("route shop.test is %s (%s)", expected, reason.wireName());
   }
 
   @Test
