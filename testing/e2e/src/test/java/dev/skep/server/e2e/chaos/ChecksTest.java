@@ -50,6 +50,7 @@ import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Gives each check histories that it must accept, and histories that it must reject. */
@@ -89,7 +90,9 @@ class ChecksTest {
     events.clear();
     for (int minute = 0; minute <= 90; minute++) {
       int memory = mebibytesAtMinute.applyAsInt(minute);
-      events.add(new Event.Footprint(at(60 * minute), "node-1", memory, 40, 100, 60, 2, 500));
+      events.add(
+          new Event.Footprint(
+              at(60 * minute), "node-1", memory, 40, 100, 60, 2, 15L * minute, 500));
     }
   }
 
@@ -108,7 +111,7 @@ class ChecksTest {
     for (int minute = 0; minute <= 90; minute++) {
       int temporary = minute % 10 < minute / 10 - 1 ? 30 : 0;
       int layers = 2 + temporary + leakedMebibytesAtMinute.applyAsInt(minute);
-      events.add(new Event.Footprint(at(60 * minute), "node-1", 150, 40, 100, 60, layers, 500));
+      events.add(new Event.Footprint(at(60 * minute), "node-1", 150, 40, 100, 60, layers, 0, 500));
     }
   }
 
@@ -119,6 +122,17 @@ class ChecksTest {
 
     sampleLayers(minute -> minute < 70 ? 0 : 10);
     assertViolation("FootprintCheck", "node-1: layer store (MiB) from 2 to 12");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, from 1560 to 2460", "0, from -1 to -1"})
+  void metricHistoryMustBeRecordedWithinItsBudget(long perMinute, String trend) {
+    for (int minute = 0; minute <= 90; minute++) {
+      long history = perMinute == 0 ? -1 : perMinute * minute;
+      events.add(new Event.Footprint(at(60 * minute), "node-1", 150, 40, 100, 60, 2, history, 500));
+    }
+
+    assertViolation("FootprintCheck", "node-1: metric history (KiB) " + trend);
   }
 
   private void read(int second, String ranges) {

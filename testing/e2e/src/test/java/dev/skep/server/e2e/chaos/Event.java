@@ -315,6 +315,7 @@ sealed interface Event {
    * @param memory the resident set size in MiB
    * @param data the size of its data directory without the layer store, in MiB
    * @param layers the size of its layer store in MiB
+   * @param history the size of its metric history in KiB, or -1 if it has none
    * @param engine the size of the engine's directory without the volumes, in MiB
    */
   record Footprint(
@@ -325,6 +326,7 @@ sealed interface Event {
       long descriptors,
       long data,
       long layers,
+      long history,
       long engine)
       implements Event {}
 

@@ -18,6 +18,13 @@ final class FootprintCheck implements Check {
   private static final Duration MIN_DURATION = Duration.ofMinutes(60);
 
   private static final double MAX_GROWTH = 1.1;
+
+  /**
+   * The metric history grows for a week, by at most 15 KiB per minute. The compared periods of a
+   * run of 90 minutes are 30 minutes apart.
+   */
+  private static final long MAX_HISTORY_GROWTH = 30 * 15;
+
   private static final int MEDIAN = 50;
   private static final int MINIMUM = 0;
 
@@ -37,6 +44,7 @@ final class FootprintCheck implements Check {
           new Measure("file descriptors", Footprint::descriptors, MEDIAN, 20),
           new Measure("data directory (MiB)", Footprint::data, MEDIAN, 16),
           new Measure("layer store (MiB)", Footprint::layers, MINIMUM, 4),
+          new Measure("metric history (KiB)", Footprint::history, MEDIAN, MAX_HISTORY_GROWTH),
           new Measure("engine directory (MiB)", Footprint::engine, MEDIAN, 64));
 
   /** The levels of one resource on one node; -1 if there was no sample. */

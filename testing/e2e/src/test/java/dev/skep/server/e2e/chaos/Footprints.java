@@ -28,6 +28,7 @@ final class Footprints implements AutoCloseable {
       cd "$0"
       du -skx --exclude=skep/images skep | cut -f1
       if [ -d skep/images ]; then du -skx skep/images | cut -f1; else echo 0; fi
+      if [ -d skep/member/history ]; then du -sk --apparent-size skep/member/history | cut -f1; else echo -1; fi
       du -skx --exclude=docker/volumes docker | cut -f1
       """;
 
@@ -65,7 +66,8 @@ final class Footprints implements AutoCloseable {
         values[2],
         values[3] / 1024,
         values[4] / 1024,
-        values[5] / 1024);
+        values[5],
+        values[6] / 1024);
   }
 
   @Override
