@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class StoredSchemaTest {
   /** The highest level that a release supports. Its golden files must never change. */
-  private static final int RELEASED_LEVEL = 1;
+  private static final int RELEASED_LEVEL = 2;
 
   static IntStream levels() {
     return IntStream.rangeClosed(FeatureLevel.INITIAL, FeatureLevel.supported());
