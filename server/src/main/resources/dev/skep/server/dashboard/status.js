@@ -7,6 +7,9 @@ import { html, useState } from './preact.js';
 /** Number of problems that are listed until the user asks for all of them, so that the nodes stay in view. */
 const MAX_VISIBLE_PROBLEMS = 8;
 
+/** The same limit for warnings, of which the most urgent come first. */
+const MAX_VISIBLE_WARNINGS = 3;
+
 /** The health of the cluster: a verdict, a summary for each kind of object, and the problems, worst first. */
 export function ClusterStatus({ cluster }) {
   const { value, error } = usePolling(() => get('/status'), cluster.healthChanges);
@@ -61,10 +64,15 @@ function Tile({ title, href, total, adjective, issues }) {
   </li>`;
 }
 
-const Warnings = ({ warnings }) => html`<section class="warnings" aria-label="Warnings">
-  <header><h2>Warnings</h2></header>
-  ${warnings.map(({ reason, message }) => html`<p key=${message} class="warning"><b>${reason}</b> <${WithAges} text=${message} /></p>`)}
-</section>`;
+function Warnings({ warnings }) {
+  const [showAll, setShowAll] = useState(false);
+  const visible = showAll ? warnings : warnings.slice(0, MAX_VISIBLE_WARNINGS);
+  return html`<section class="warnings" aria-label="Warnings">
+    <header><h2>Warnings</h2><span class="muted">${warnings.length}</span></header>
+    ${visible.map(({ reason, message }) => html`<p key=${message} class="warning"><b>${reason}</b> <${WithAges} text=${message} /></p>`)}
+    ${visible.length < warnings.length && html`<button class="borderless" onClick=${() => setShowAll(true)}>Show all ${warnings.length} warnings</button>`}
+  </section>`;
+}
 
 /** The kinds of problems that concern a part of a node, and are identified by that node. */
 const NODE_PARTS = new Set(['certificate']);

@@ -398,6 +398,8 @@ class DashboardIT {
       browser.await(
           "the completed migration",
           "document.querySelector('nav [href$=loop_c] .count')?.innerText === 'done'");
+      browser.await("hidden warnings", "document.querySelectorAll('.warnings p').length === 3");
+      browser.evaluate("document.querySelector('.warnings button').click()");
       browser.awaitText("NoHealthCheck");
       browser.await(
           "warnings that do not overlap",
