@@ -57,8 +57,10 @@ class DashboardScreenshotsTest {
           image: registry.example.com/shop/web:4.2.0
           ports: ["8443:8443"]
           networks: [frontend]
+          healthcheck: {test: "curl -fk https://localhost:8443"}
           deploy:
             replicas: 5
+            update_config: {order: start-first, failure_action: rollback}
             resources: {reservations: {cpus: "0.25", memory: 256M}}
         api:
           image: registry.example.com/shop/api:%s
@@ -72,11 +74,12 @@ class DashboardScreenshotsTest {
           healthcheck: {test: "curl -f localhost:8080/healthz", interval: 10s, retries: 3}
           deploy:
             replicas: 6
-            update_config: {parallelism: 1, delay: 2s, monitor: 1s, order: start-first}
+            update_config: {parallelism: 1, delay: 2s, monitor: 1s, order: start-first, failure_action: rollback}
             placement: {constraints: [node.labels.disk != hdd], preferences: [spread: node.labels.zone]}
             resources: {reservations: {cpus: "0.5", memory: 768M}, limits: {cpus: "2", memory: 1G}}
         worker:
           image: registry.example.com/shop/worker:2.7.1
+          healthcheck: {test: worker ping}
           networks: [backend]
           deploy:
             replicas: %d
@@ -84,6 +87,7 @@ class DashboardScreenshotsTest {
             resources: {reservations: {cpus: "0.5", memory: 512M}}
         db:
           image: postgres:17
+          healthcheck: {test: pg_isready}
           volumes: ["db-data:/var/lib/postgresql/data"]
           secrets: [db_password]
           networks: [backend]
@@ -92,6 +96,7 @@ class DashboardScreenshotsTest {
             resources: {reservations: {cpus: "1", memory: 2G}}
         cache:
           image: redis:7.4
+          healthcheck: {test: redis-cli ping}
           networks: [backend]
           deploy: {replicas: 2}
       networks: {frontend: {}, backend: {internal: true}}
@@ -114,9 +119,37 @@ class DashboardScreenshotsTest {
   private static final String MONITORING =
       """
       services:
-        node-exporter: {image: "prom/node-exporter:v1.8.2", deploy: {mode: global}}
-        prometheus: {image: "prom/prometheus:v3.1.0"}
-        grafana: {image: "grafana/grafana:11.4.0", ports: ["3000:3000"]}
+        node-exporter:
+          image: prom/node-exporter:v1.8.2
+          healthcheck: {test: "wget --spider localhost:9100"}
+          deploy: {mode: global}
+        prometheus:
+          image: prom/prometheus:v3.1.0
+          healthcheck: {test: "wget --spider localhost:9090/-/healthy"}
+        grafana:
+          image: grafana/grafana:11.4.0
+          ports: ["3000:3000"]
+          healthcheck: {test: "wget --spider localhost:3000/api/health"}
+          deploy: {replicas: 2, update_config: {order: start-first, failure_action: rollback}}
+      """;
+
+  /** With these objects, the cluster meets the production checklist. */
+  private static final String OPERATIONS =
+      """
+      apiVersion: skep.dev/v1
+      kind: Backup
+      metadata: {name: nightly}
+      spec:
+        schedule: 30 2 * * *
+        repository: {url: "s3:s3.example.com/backups", secrets: {password: restic_password}}
+        volumes: ["shop_*"]
+        cluster: {recipients: [age1l62u5ftfwcn44dy5zu7x9j3pcrwkj6erzl6wethp82y6q8d629aqu2va7u]}
+        retention: {daily: 7, weekly: 4}
+      ---
+      apiVersion: skep.dev/v1
+      kind: Notification
+      metadata: {name: chat}
+      spec: {alerts: true, url: "https://chat.example.com/hooks/operations"}
       """;
 
   private static final String PLATFORM =
@@ -131,15 +164,6 @@ class DashboardScreenshotsTest {
           volumes: ["index:/data"]
           x-skep: {standby: {every: 5m}}
       volumes: {index: {}}
-      ---
-      apiVersion: skep.dev/v1
-      kind: Backup
-      metadata: {name: nightly}
-      spec:
-        schedule: 30 2 * * *
-        repository: {url: "s3:s3.example.com/backups", secrets: {password: restic_password}}
-        volumes: ["shop_*"]
-        retention: {daily: 7, weekly: 4}
       ---
       apiVersion: skep.dev/v1
       kind: GitSource
@@ -215,6 +239,7 @@ class DashboardScreenshotsTest {
     awaitConvergedRevisions(1);
     fixture.apply("shop", SHOP.formatted("2.7.1", 3));
     awaitConvergedRevisions(2);
+    addOperations();
     captureCluster();
     captureRollout();
     captureStack();
@@ -233,6 +258,16 @@ class DashboardScreenshotsTest {
     browser.await(
         "the revision to converge",
         "document.querySelectorAll('[aria-label=Revisions] .ok').length === " + count);
+  }
+
+  private void addOperations() throws IOException {
+    fixture.startBackups();
+    FakeVolumeStore volumes = fixture.manager().volumes(InMemoryManager.OTHER);
+    volumes.put("shop_db-data", FakeVolumeStore.archive("x".repeat(24 << 20), _ -> {}));
+    volumes.put("uploads", FakeVolumeStore.archive("x".repeat(3 << 20), _ -> {}));
+    fixture.createPayload("secret", "restic_password", "x".repeat(44));
+    fixture.applySet("operations", OPERATIONS);
+    fixture.skep("backup run --wait nightly");
   }
 
   private void captureCluster() throws IOException {
@@ -307,13 +342,7 @@ class DashboardScreenshotsTest {
 
   /** Adds the objects that only the remaining pages show. */
   private void addAdministrationData() throws IOException {
-    fixture.startBackups();
-    FakeVolumeStore volumes = fixture.manager().volumes(InMemoryManager.OTHER);
-    volumes.put("shop_db-data", FakeVolumeStore.archive("x".repeat(24 << 20), _ -> {}));
-    volumes.put("uploads", FakeVolumeStore.archive("x".repeat(3 << 20), _ -> {}));
-    fixture.createPayload("secret", "restic_password", "x".repeat(44));
     fixture.applySet("platform", PLATFORM);
-    fixture.skep("backup run --wait nightly");
     fixture.skep("backup run --wait nightly");
     fixture.skep("volume restore -d shop_db-data");
     fixture.skep("token create anna --role admin --ttl 30d");

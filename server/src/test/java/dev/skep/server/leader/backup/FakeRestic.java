@@ -164,6 +164,10 @@ public final class FakeRestic {
       case "snapshots" ->
           snapshots.stream().map(it -> it.json(start)).collect(Collectors.joining(",", "[", "]"));
       case "backup" -> {
+        if (request.mounts().isEmpty()) {
+          // The cluster's state, which no test restores from this repository.
+          yield "snapshot " + add(request, arguments.get(1), new byte[0]) + " saved\n";
+        }
         String volume = arguments.get(1).replace(ResticOutput.pathOf(""), "");
         // Like a directory that was emptied, a deleted capture yields a snapshot without files.
         byte[] archive =
