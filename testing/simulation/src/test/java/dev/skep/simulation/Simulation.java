@@ -1,9 +1,11 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.SingletonFence;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -182,12 +184,22 @@ final class Simulation {
       }
       long idleMillis =
           world.eventQueue().millis() - Math.max(lastExpectedDelay, world.lastCommitAt());
-      if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME) {
+      if (!problems.isEmpty() && idleMillis > maxIdleTime(world.consensus().state())) {
         throw new InvariantViolation(
             "a cluster that has not converged makes progress", String.join("\n  ", problems));
       }
     }
     return convergedSince - start;
+  }
+
+  /** A singleton on a removed node is kept until an extended lease would have expired. */
+  private static long maxIdleTime(ClusterState state) {
+    boolean fenced =
+        state
+            .tasks()
+            .filter(task -> task.node() != null && state.node(task.node()).isEmpty())
+            .anyMatch(task -> SingletonFence.mayHoldLease(state, task));
+    return MAX_IDLE_TIME + (fenced ? IsolationPolicy.RESTART_LEASE.toMillis() : 0);
   }
 
   /**

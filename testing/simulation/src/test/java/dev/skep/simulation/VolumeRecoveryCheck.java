@@ -12,6 +12,7 @@ import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeAction;
+import dev.skep.controllers.slots.VolumeDisruption;
 import dev.skep.controllers.volume.CleanupPlanner;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +62,10 @@ final class VolumeRecoveryCheck {
     // While a binding is outdated, a diverged copy can be the one that a user chooses.
     awaitRenames(90, volume -> volume.newer() == null);
     awaitRestores(120);
-    awaitNone("every move and hold ends", 120, () -> state().volumes().filter(Volume::isBusy));
+    awaitNone(
+        "every move and hold ends",
+        120,
+        () -> state().volumes().filter(it -> it.isBusy() && !awaitsBudget(it)));
     awaitNone(
         "no task stays on a drained node",
         120,
@@ -75,6 +79,12 @@ final class VolumeRecoveryCheck {
         "every abandoned copy is deleted", 120, () -> CleanupPlanner.abandoned(state()).stream());
     awaitNone(
         "every intact group that has a target gets a current round", 150, this::unprotectedGroups);
+  }
+
+  /** A move waits for up to an hour for another member, whose repair can need a user. */
+  private boolean awaitsBudget(Volume volume) {
+    return volume.move() != null
+        && VolumeDisruption.whyMoveWaits(state(), volume.move()).isPresent();
   }
 
   private Stream<Standbys.Group> unprotectedGroups() {
@@ -102,6 +112,7 @@ final class VolumeRecoveryCheck {
         "the services run again",
         180,
         () -> cluster.volumesByTask().stream().filter(volumes -> !isRunning(volumes.getFirst())));
+    awaitNone("every move and hold ends", 240, () -> state().volumes().filter(Volume::isBusy));
     awaitNone("the cluster converges", 240, () -> ConvergenceCheck.problems(world).stream());
     awaitRenames(240, _ -> true);
     awaitNone("the repaired groups get a current round", 240, this::unprotectedGroups);
