@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
@@ -38,7 +39,9 @@ final class RollbackInvariant implements Invariant {
     } else if (hasFailed(before)) {
       require(isPaused(after), "a failed update is rolled back or paused", after);
     } else if (isPaused(after) && !isPaused(before)) {
-      require(!requestsRollback, "an update is not paused before its rollback", after);
+      // An undecided error rate is not a failure.
+      boolean undecided = update(after).orElseThrow().reason().has(ReasonCode.ERROR_RATE_UNDECIDED);
+      require(!requestsRollback || undecided, "an update is not paused before its rollback", after);
     }
   }
 
