@@ -116,7 +116,7 @@ final class Simulation {
     }
     world.stopFaults();
     long convergedAfter = converge(world);
-    for (int i = 0; i < world.generator().stacks().size() && awaitRecovery(world); i++) {
+    for (int i = 0; i < 2 * world.generator().stacks().size() && awaitOutcome(world); i++) {
       converge(world);
     }
     StackRevisionInvariant.checkRecovered(world.consensus().state());
@@ -203,20 +203,22 @@ final class Simulation {
   }
 
   /**
-   * Gives failed stack revisions time to converge, which they do when their restarted tasks have
-   * run for long enough. No other change may come first.
+   * Gives stack revisions time to get their outcome, which can change twice without another commit:
+   * when a deadline passes, and when restarted tasks have run for long enough. No other change may
+   * come first.
    *
    * @return whether the outcome of a revision has changed
    */
-  private static boolean awaitRecovery(SimWorld world) {
-    Set<Stack.Revision> failed = StackRevisionInvariant.failedRevisions(world.consensus().state());
+  private static boolean awaitOutcome(SimWorld world) {
+    Set<Stack.Revision> open =
+        StackRevisionInvariant.unconvergedRevisions(world.consensus().state());
     long commits = world.commits();
-    while (!failed.isEmpty()
+    while (!open.isEmpty()
         && world.commits() == commits
         && world.eventQueue().millis() - world.lastCommitAt() < RECOVERY_TIME) {
       world.runFor(POLL_INTERVAL);
     }
-    if (failed.equals(StackRevisionInvariant.failedRevisions(world.consensus().state()))) {
+    if (open.equals(StackRevisionInvariant.unconvergedRevisions(world.consensus().state()))) {
       checkNoCommitsSince(commits, world);
       return false;
     }

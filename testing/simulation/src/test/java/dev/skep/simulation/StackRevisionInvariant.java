@@ -108,14 +108,14 @@ final class StackRevisionInvariant implements Invariant {
         .forEach(stack -> problem.accept("stack " + stack.meta().name() + " has no outcome"));
   }
 
-  /** Returns the latest revisions that have failed or were rolled back. */
-  static Set<Stack.Revision> failedRevisions(ClusterState state) {
+  /** Returns the latest revisions that are progressing, have failed, or were rolled back. */
+  static Set<Stack.Revision> unconvergedRevisions(ClusterState state) {
     return state
         .resources(Kind.STACK)
         .map(Stack.class::cast)
         .filter(stack -> !stack.isRemoving())
         .flatMap(stack -> stack.current().stream())
-        .filter(latest -> latest.status().outcome().isFailure())
+        .filter(latest -> !latest.hasConverged())
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
@@ -124,11 +124,12 @@ final class StackRevisionInvariant implements Invariant {
    * tasks must have had time to become stable.
    */
   static void checkRecovered(ClusterState state) {
-    for (Stack.Revision failed : failedRevisions(state)) {
+    for (Stack.Revision latest : unconvergedRevisions(state)) {
       require(
-          !failed.services().values().stream().allMatch(id -> runsAsApplied(state, id)),
+          !latest.status().outcome().isFailure()
+              || !latest.services().values().stream().allMatch(id -> runsAsApplied(state, id)),
           "a failed revision converges when its services recover",
-          failed);
+          latest);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
@@ -58,6 +59,13 @@ final class TraceFormatter {
                             : " has revision " + after.number() + describeUpdate(after)));
         case Change.Updated(Volume _, Volume after) ->
             trace.log(source, names -> "changed " + name(names, after) + describeBinding(after));
+        case Change.Updated(Stack _, Stack after) ->
+            trace.log(
+                source,
+                names ->
+                    "changed "
+                        + name(names, after)
+                        + after.current().map(it -> ": " + it.status()).orElse(""));
         case Change.Updated(Resource before, Resource after) ->
             trace.log(source, names -> "changed " + name(names, after));
         case Change.Deleted(Resource deleted) ->

@@ -13,6 +13,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.slots.SlotId;
 import java.util.HashSet;
 import java.util.Optional;
@@ -86,10 +87,19 @@ final class UpdateAvailabilityInvariant implements Invariant {
         !specOf(task, planned).hasSameTaskConfig(spec)
             && nodeOf(task, planned).filter(Node::evictsTasks).isEmpty()
             && after.task(task.id()).map(Task::eviction).isEmpty()
+            && !mayHaveLostLease(task, planned)
             && desiredTasks(slot, after).anyMatch(next -> planned.task(next.id()).isEmpty());
     if (updated) {
       onStoppedByUpdate(task, service, spec, planned);
     }
+  }
+
+  /** A restart of skepd that outlasts the lease kills a singleton, whatever an update does. */
+  private static boolean mayHaveLostLease(Task task, ClusterState state) {
+    return SingletonFence.mayHoldLease(state, task)
+        && nodeOf(task, state)
+            .filter(it -> it.status().hasDeparture(Node.Departure.Kind.RESTART))
+            .isPresent();
   }
 
   private void onStoppedByUpdate(
