@@ -221,7 +221,7 @@ class BackupScenariosIT {
     storage.exec("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", volumes).orThrow();
     try {
       assertThat(cli("volume restore notes_data --node " + storage.name()).stderr())
-          .contains("is unchanged", "no space left");
+          .contains("is unchanged", "too little free space");
       cluster.await(
           "the cleanup", () -> storage.docker("volume", "ls", "--quiet").text().isEmpty());
     } finally {
