@@ -196,7 +196,7 @@ class HardenedEnginesIT {
   void tutorialStackServesItsPortAndARoute() throws IOException {
     String stack =
         Files.readString(Repository.resolve("docs/getting-started.md"))
-            .replaceFirst("(?s).*?cat > stack.yml <<'EOF'\n(.*?)EOF.*", "$1")
+            .replaceFirst("(?s).*?cat > compose.yml <<'EOF'\n(.*?)EOF.*", "$1")
             .replace("busybox:1.37", "IMAGE\n    x-skep: {routes: [\"shop.example.com:80\"]}");
 
     apply("hello", stack, "--wait");

@@ -385,7 +385,7 @@ class NetworksIT {
         ip link del neighbor || true
         """;
     assertThat(node.exec("sh", "-c", neighbor).orThrow().text()).isEqualTo("192.0.2.1/5436");
-    skep(node, "delete", "stack", "private").orThrow();
+    skep(node, "delete", "private").orThrow();
   }
 
   private static ExecResult applySelfCheckingService(String greeting, int port) throws IOException {
@@ -436,7 +436,7 @@ class NetworksIT {
     for (int i = 0; i < 4; i++) {
       assertThat(responds(host, client, "api")).isTrue();
     }
-    skep(cluster().host(1), "delete", "stack", "self").orThrow();
+    skep(cluster().host(1), "delete", "self").orThrow();
   }
 
   @Test
@@ -462,7 +462,7 @@ class NetworksIT {
   @Test
   @Order(9)
   void deletingStackRemovesItsNetworks() {
-    skep(cluster().host(1), "delete", "stack", "shop").orThrow();
+    skep(cluster().host(1), "delete", "shop").orThrow();
     cluster()
         .await(
             "the stack's networks to be removed",

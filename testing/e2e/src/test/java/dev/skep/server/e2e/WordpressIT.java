@@ -52,7 +52,7 @@ class WordpressIT {
     awaitPost(cluster);
 
     List<String> before = containers(cluster.host(2), "wordpress_db");
-    skep(cluster.host(1), "delete", "stack", "wordpress").orThrow();
+    skep(cluster.host(1), "delete", "wordpress").orThrow();
     apply(cluster, images);
     assertThat(containers(cluster.host(2), "wordpress_db")).doesNotContainAnyElementsOf(before);
     awaitPost(cluster);
