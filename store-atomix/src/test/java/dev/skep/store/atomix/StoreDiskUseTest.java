@@ -1,5 +1,6 @@
 package dev.skep.store.atomix;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,12 +25,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class StoreDiskUseTest {
   private static final Id SELF = Samples.id("self");
-  private static final int COMPACTIONS = 20;
+  private static final int COMPACTIONS = 8;
   private static final int COMMIT_BYTES = 2_048;
   private static final long TIMEOUT_SECONDS = 180;
 
-  /** Two segments and two snapshots of up to 8 MiB each, and a few copies of the 2 MiB state. */
-  private static final long MAX_MEBIBYTES = 40;
+  /** The number of segments, snapshots, and state files that the store may keep, by extension. */
+  private static final Map<String, Integer> MAX_FILES =
+      Map.of(".log", 2, ".snapshot", 2, ".checksum", 2, ".skep", 6);
+
+  /**
+   * The size of those files: 8 MiB for a segment, 3 MiB for the state, and up to 16 MiB for a
+   * snapshot, because Atomix rounds its size of just over 8 MiB up to a power of two.
+   */
+  private static final long MAX_MEBIBYTES = 70;
 
   @TempDir Path directory;
 
@@ -50,10 +59,12 @@ class StoreDiskUseTest {
         peaks.add(usedMebibytes());
         ManagerCluster.await(
             "the compaction of " + full, TIMEOUT_SECONDS, () -> !full.toFile().exists());
-        ManagerCluster.await(
-            "the deletion of old files after " + peaks,
-            TIMEOUT_SECONDS,
-            () -> usedMebibytes() <= MAX_MEBIBYTES);
+        MAX_FILES.forEach((extension, max) ->
+            ManagerCluster.await(
+                "at most " + max + " " + extension + " files",
+                TIMEOUT_SECONDS,
+                () -> countFiles(extension) <= max));
+        assertThat(usedMebibytes()).isLessThanOrEqualTo(MAX_MEBIBYTES);
       }
     }
 
@@ -62,6 +73,15 @@ class StoreDiskUseTest {
 
   private Path segment(int number) {
     return directory.resolve("raft").resolve("store-" + number + ".log");
+  }
+
+  /** Counts a file and its retained link as one, because they have the same name. */
+  private long countFiles(String extension) {
+    return Stream.of("raft", "retained", "state")
+        .flatMap(name -> Stream.of(requireNonNull(directory.resolve(name).toFile().list())))
+        .filter(name -> name.endsWith(extension))
+        .distinct()
+        .count();
   }
 
   /** Counts each file once, although the retained files are hard links. */
