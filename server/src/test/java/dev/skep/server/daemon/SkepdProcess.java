@@ -90,7 +90,7 @@ final class SkepdProcess implements AutoCloseable {
 
   /**
    * Starts a second skepd with the same socket and the given data directory, waits for it to exit,
-   * and returns its exit code and output.
+   * and returns its exit code and its output without INFO lines.
    */
   String runSecondInstance(Path data) throws IOException, InterruptedException {
     Path log = directory.resolve("second.log");
@@ -100,7 +100,9 @@ final class SkepdProcess implements AutoCloseable {
       if (!second.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new AssertionError("the second skepd did not exit");
       }
-      return second.exitValue() + " " + Files.readString(log);
+      return second.exitValue()
+          + " "
+          + Files.readString(log).replaceAll("(?m)^\\S+ INFO .*\\n", "");
     } finally {
       second.destroyForcibly().waitFor();
     }
