@@ -352,6 +352,10 @@ class ComposeComparisonIT {
     docker("ps", "--all", "--quiet").forEach(id -> docker("rm", "--force", "--volumes", id));
     docker("network", "prune", "--force", "--filter=label=com.docker.compose.project");
     docker("volume", "ls", "--quiet").forEach(volume -> docker("volume", "rm", "-f", volume));
+    // A task waits for the data of a volume that its node still listed when it was assigned.
+    cluster.await(
+        "the node to report the removal of the volumes",
+        () -> !skep("volume", "ls", "--quiet").orThrow().text().contains(project.name() + "_"));
     emptyHostDirectory();
   }
 
