@@ -90,6 +90,8 @@ final class PlanBatch {
    *   <li>One plan stops a task because a node has room for its replacement, and another creates or
    *       assigns tasks that could take that room.
    *   <li>It binds a volume that another plan in the batch also binds.
+   *   <li>It allocates addresses after a plan that assigns a task with a volume. That task takes
+   *       the free address that its slot has kept, which the allocator also uses in a full network.
    *   <li>It stores a volume that an earlier plan can change as a side effect, for example by
    *       reporting that its node no longer has it, or that another node has a newer copy. The
    *       stored value would undo that change.
@@ -128,6 +130,9 @@ final class PlanBatch {
     if (volumes.stream().anyMatch(boundVolumes::contains)) {
       return false;
     }
+    if (!boundVolumes.isEmpty() && planMutations.stream().anyMatch(PlanBatch::allocatesAddress)) {
+      return false;
+    }
     List<Id> replaced = planMutations.stream().flatMap(PlanBatch::replacedObject).toList();
     List<Id> required = requiredObjects(planPreconditions, planMutations);
     if (replaced.stream().anyMatch(requiredObjects::contains)
@@ -146,6 +151,12 @@ final class PlanBatch {
     preconditions.addAll(planPreconditions);
     mutations.addAll(planMutations);
     return true;
+  }
+
+  private static boolean allocatesAddress(Mutation mutation) {
+    return mutation instanceof Mutation.AllocateTask
+        || mutation instanceof Mutation.AllocateService
+        || mutation instanceof Mutation.AllocateLoadBalancers;
   }
 
   private static boolean reliesOnFreeNode(Mutation mutation) {

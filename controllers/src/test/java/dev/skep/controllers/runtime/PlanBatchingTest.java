@@ -115,6 +115,19 @@ class PlanBatchingTest {
     }
   }
 
+  @Test
+  void doesNotAllocateAddressAfterAssignmentThatCanTakeIt() {
+    Id id = Samples.id("task");
+    Mutation assign = new Mutation.AssignTask(id, Samples.id("a"), "", List.of("data"));
+    Mutation allocate = new Mutation.AllocateTask(Samples.id("other"), List.of());
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+    PlanBatch batch = new PlanBatch(10, 1 << 20);
+
+    assertThat(batch.add(work, List.of(), List.of(allocate))).isTrue();
+    assertThat(batch.add(work, List.of(), List.of(assign))).isTrue();
+    assertThat(batch.add(work, List.of(), List.of(allocate))).isFalse();
+  }
+
   /** Releasing a hold would otherwise clear the record that the node has lost the volume. */
   @Test
   void doesNotStoreVolumeAfterPlanThatChangesItAsSideEffect() {
