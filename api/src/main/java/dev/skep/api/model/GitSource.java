@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,19 +117,26 @@ public record GitSource(
         : statuses.values().stream().limit(2L * MAX_SYNCS).toList();
   }
 
-  /** Self-healing changes a status only by restoring a commit that a manual change superseded. */
+  /**
+   * Self-healing changes a status only if a manual change has superseded the commit. The commit
+   * then has the result of the latest attempt, until one has converged.
+   */
   private CommitStatus statusOf(GitSync sync) {
     String commit = sync.commit().id();
-    CommitStatus converged = new CommitStatus(commit, sync.number(), RolloutOutcome.CONVERGED, "");
-    boolean restored =
-        sync.outcome() == RolloutOutcome.SUPERSEDED
-            && (reported.contains(converged)
-                || syncs.stream()
-                    .filter(it -> it.number() > sync.number() && it.commit().id().equals(commit))
-                    .anyMatch(it -> it.outcome() == RolloutOutcome.CONVERGED));
-    return restored
-        ? converged
-        : new CommitStatus(commit, sync.number(), sync.outcome(), sync.cause());
+    Function<GitSync, CommitStatus> toStatus =
+        it -> new CommitStatus(commit, sync.number(), it.outcome(), it.cause());
+    Stream<CommitStatus> attempts =
+        Stream.concat(
+            reported.stream()
+                .filter(it -> it.sync() == sync.number() && it.commit().equals(commit)),
+            syncs.stream()
+                .filter(it -> it.number() > sync.number() && it.commit().id().equals(commit))
+                .map(toStatus));
+    return attempts
+        .filter(_ -> sync.outcome() == RolloutOutcome.SUPERSEDED)
+        .filter(it -> it.outcome() == RolloutOutcome.CONVERGED || it.outcome().isFailure())
+        .reduce((first, next) -> first.outcome() == RolloutOutcome.CONVERGED ? first : next)
+        .orElseGet(() -> toStatus.apply(sync));
   }
 
   /** Returns the {@link #statuses} that the server has not accepted yet. */

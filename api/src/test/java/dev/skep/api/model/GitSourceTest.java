@@ -45,6 +45,24 @@ class GitSourceTest {
   }
 
   @Test
+  void supersededCommitFailsWithItsSelfHealingUntilAnAttemptConverges() {
+    GitSync first = sync(1, "a", SUPERSEDED);
+    GitSync failed = sync(2, "a", FAILED).withSelfHeal(true);
+    GitSync healed = sync(3, "a", CONVERGED).withSelfHeal(true);
+    GitSync failedAgain = sync(4, "a", FAILED).withSelfHeal(true);
+
+    assertThat(reported(first).withSyncs(List.of(first, failed)).unreported())
+        .extracting(CommitStatus::outcome)
+        .containsExactly(FAILED);
+    assertThat(
+            reported(first, failed)
+                .withSyncs(List.of(first, failed, healed, failedAgain))
+                .unreported())
+        .extracting(CommitStatus::outcome)
+        .containsExactly(CONVERGED);
+  }
+
+  @Test
   void repeatedOutcomeIsReportedAgain() {
     GitSync first = sync(1, "a", FAILED);
 
