@@ -41,9 +41,7 @@ public final class HeldImages {
         ServiceSpec spec = group.spec(service);
         if (Stack.nameIn(spec.labels()).equals(desired.name()) && spec.image().isPinned()) {
           // Otherwise the apply would release a member that awaits a rolled-back one.
-          Optional<Service> restored =
-              group.restored().filter(_ -> group.hasRolledBackDigest(service));
-          live.put(spec.name(), restored.map(group::spec).orElse(spec));
+          live.put(spec.name(), group.restoredFor(service).map(group::spec).orElse(spec));
         }
       }
       if (!live.isEmpty() && !moves(tx, group, live, specs.stream().filter(follows))) {

@@ -289,6 +289,20 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
         .findFirst();
   }
 
+  /**
+   * Returns the member whose digest an apply gives to one that {@linkplain #hasRolledBackDigest has
+   * a rolled-back digest}. If every restored digest has been rolled back at some time, that is the
+   * member that has just left this digest.
+   */
+  Optional<Service> restoredFor(Service member) {
+    String digest = spec(member).image().digest();
+    Stream<Service> left =
+        services.stream()
+            .filter(it -> it.wasRolledBack() && !member.wasRolledBack())
+            .filter(it -> hasRolledBack(it, digest) && spec(it).image().isPinned());
+    return restored().or(left::findFirst).filter(_ -> hasRolledBackDigest(member));
+  }
+
   /** Returns the digest to which the other members return now, after an automatic rollback. */
   public Optional<String> digestToRestore() {
     return restored()

@@ -150,6 +150,22 @@ class CliImageUpdateTest {
   }
 
   @Test
+  void applyDoesNotReleaseThatServiceIfItHasRolledBackTheRestoredDigest() throws Exception {
+    apply("");
+    push(2);
+    check();
+    cli.runOk("service", "rollback", "s_worker");
+    cli.manager().breakImage(APP + "@" + digest(3));
+    push(3);
+    cli.runOk("image", "update", "--detach", "s_web");
+    check();
+
+    apply("");
+
+    assertThat(digests()).containsOnly(digest(2));
+  }
+
+  @Test
   void dependentStackDoesNotRunADigestThatItsDependencyRolledBack() throws Exception {
     apply("");
     cli.write("a.yml", "x-skep: {depends_on: [s/web]}\n" + STACK.formatted(""));
