@@ -30,6 +30,9 @@ import java.util.stream.Stream;
  *   <li>terminated tasks are replaced with their previous revision
  * </ul>
  *
+ * <p>A spec that is superseded before its gate has opened never starts. Its dependencies may have
+ * been rolled back, and only the newer spec is meant to run with their next version.
+ *
  * <p>Rollbacks bypass the gate, because they must not depend on a service that might be broken.
  * Controllers check the gate before they start a task, and {@link Dependents} determines when to
  * check it again.
@@ -168,6 +171,14 @@ public record DependencyGate(List<Unmet> unmet) {
         .filter(_ -> dependency.required())
         .filter(target -> StackHistory.of(state, dependent).isRolledBackUnder(target, dependent))
         .map(_ -> ReasonCode.DEPENDENCY_ROLLED_BACK.of(dependency.service()));
+  }
+
+  /** Returns whether a revision has no gate, or its gate has already let a task start. */
+  public static boolean hasOpened(ClusterState state, Service service, ServiceRevision revision) {
+    return bypassesGate(service, revision)
+        || hasStartedTask(
+            Slot.all(state, service.id()),
+            RolloutAttempts.equivalentRevisions(state, service.id(), revision.spec()));
   }
 
   private static boolean bypassesGate(Service service, ServiceRevision revision) {

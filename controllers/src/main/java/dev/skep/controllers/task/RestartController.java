@@ -386,6 +386,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (!view.gate().isOpen()) {
       return withWaitReason(view, task, Plan.empty());
     }
+    if (view.superseded() && !view.hasHealthyAlternative(waiting)) {
+      return replaceSuperseded(view, task);
+    }
     Optional<SingletonFence.Holder> holder = view.fence().longestOtherHolder(task, now);
     if (holder.isPresent()) {
       return waitForLease(view, task, holder.get());
@@ -411,6 +414,22 @@ public final class RestartController implements Controller<SlotId, SlotView> {
                 new Mutation.SetDesiredState(task.id(), view.spec().targetState()),
                 view.event(task, EventReason.TASK_STARTING, message)));
     return withWaitReason(view, task, startPlan);
+  }
+
+  /** The task has never run, so neither the restart policy nor the update's pace applies. */
+  private static Plan replaceSuperseded(SlotView view, Task task) {
+    Task next = view.createReplacement(task, TaskState.READY);
+    return Plan.of(
+        List.of(Precondition.unchanged(task)),
+        List.of(
+            new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN),
+            new Mutation.Put(next),
+            view.event(
+                next,
+                EventReason.TASK_REPLACED,
+                "the spec of task "
+                    + view.nameOf(task)
+                    + " was superseded while it waited for its dependencies")));
   }
 
   private static String startMessage(boolean slotIsFree, Duration timeout, boolean wasDelayed) {

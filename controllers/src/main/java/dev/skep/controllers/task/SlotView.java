@@ -38,6 +38,8 @@ import java.util.function.BiFunction;
  * @param slot the slot and its tasks
  * @param next the revision and dependency gate of the next task
  * @param gate the dependency gate of the newest desired task
+ * @param superseded whether that task waits with a spec whose gate has never opened, and the next
+ *     task has another spec
  * @param attempts identifies the tasks that count as attempts to run the next task's spec
  * @param fence the singleton fence, if the waiting task or the next task is a singleton
  * @param startsFirst whether the current update order lets the next task run alongside the one that
@@ -55,6 +57,7 @@ public record SlotView(
     Slot slot,
     ReplacementSpec next,
     DependencyGate gate,
+    boolean superseded,
     RolloutAttempts attempts,
     SingletonFence fence,
     boolean startsFirst,
@@ -131,6 +134,12 @@ public record SlotView(
         newestDesired
             .map(placed -> next.gateOf(placed.task(), state, service))
             .orElse(DependencyGate.OPEN),
+        newestDesired
+            .filter(placed -> placed.task().desired() == TaskState.READY)
+            .flatMap(placed -> state.serviceRevision(placed.task().revision()))
+            .filter(waiting -> !waiting.spec().hasSameTaskConfig(next.revision().spec()))
+            .filter(waiting -> !DependencyGate.hasOpened(state, service, waiting))
+            .isPresent(),
         new RolloutAttempts(
             RolloutAttempts.equivalentRevisions(state, service.id(), next.revision().spec()),
             since),

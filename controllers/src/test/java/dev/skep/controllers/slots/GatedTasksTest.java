@@ -72,6 +72,20 @@ class GatedTasksTest {
   }
 
   @Test
+  void specThatWasSupersededWhileItWaitedNeverStarts() {
+    ClusterFixture fixture =
+        webAndDb()
+            .tasks("web", "1 ready@b -> ready")
+            .updateService("web", SpecModifier.image("web:2"), DEPENDS_ON_DB);
+
+    dbBecomesHealthy(fixture).reconcile(RESTART, SLOT);
+
+    assertThat(fixture.tasks("web")).containsExactly("1 ready@b -> shutdown", "1 pending -> ready");
+    assertThat(fixture.newestTask("web", 1).revision())
+        .isEqualTo(fixture.service("web").revision());
+  }
+
+  @Test
   void tasksStartImmediatelyIfGateIsOpen() {
     ClusterFixture fixture = dbBecomesHealthy(webAndDb()).reconcile(REPLICATED, SLOT.service());
     assertThat(fixture.tasks("web")).containsExactly("1 pending");

@@ -283,13 +283,10 @@ class ImageUpdateSimulationTest implements FeatureSimulation {
     @Override
     public void check(Commit commit) {
       for (Change change : commit.committed().changes()) {
-        if (change instanceof Change.Created(Task task)) {
-          ServiceSpec spec = commit.after().serviceRevision(task.revision()).orElseThrow().spec();
-          if (spec.name().equals(WORKER) && isBad(spec.image().toString())) {
-            throw new InvariantViolation(
-                "a stack waits for its dependencies",
-                "the worker got an image that the web service cannot run");
-          }
+        switch (change) {
+          case Change.Created(Task task) -> checkImage(commit.after(), task);
+          case Change.Updated(Task _, Task task) -> checkImage(commit.after(), task);
+          default -> {}
         }
         if (change instanceof Change.Updated(Service before, Service after)
             && after.meta().name().equals(WEB)) {
@@ -327,6 +324,18 @@ class ImageUpdateSimulationTest implements FeatureSimulation {
                   database.update().isRollback() ? "held dependent" : "waited for an update");
             }
           });
+    }
+
+    /** A slot that has not run its previous spec may prepare a task with the bad image. */
+    private static void checkImage(ClusterState state, Task task) {
+      ServiceSpec spec = state.serviceRevision(task.revision()).orElseThrow().spec();
+      if (task.desired() == TaskState.RUNNING
+          && spec.name().equals(WORKER)
+          && isBad(spec.image().toString())) {
+        throw new InvariantViolation(
+            "a stack waits for its dependencies",
+            "the worker starts an image that the web service cannot run");
+      }
     }
 
     private static boolean isReady(ClusterState state, Service database) {

@@ -260,11 +260,22 @@ final class RollingUpdateInvariant implements Invariant {
         .filter(old ->
             usesRollingUpdates
                 && old.shouldRun()
+                && !awaitsFirstStart(old, planned)
                 && !PlacedTask.of(old, planned).needsReplacement())
         .filter(old -> !spec(planned, old.revision()).hasSameTaskConfig(spec))
         .filter(
             old -> !spec(planned, old.revision()).hasSameTaskConfig(spec(planned, task.revision())))
         .isPresent();
+  }
+
+  /** Returns whether a task waits for its dependencies, and its slot has not run its spec. */
+  private static boolean awaitsFirstStart(Task task, ClusterState state) {
+    return task.desired() == TaskState.READY
+        && spec(state, task.revision()).hasDependencies()
+        && state
+            .tasksInSlot(task.service(), task.slotKey())
+            .noneMatch(
+                it -> it.revision().equals(task.revision()) && it.status().runningSince() != null);
   }
 
   private static void checkMayContinue(
