@@ -139,13 +139,12 @@ public record DependencyGate(List<Unmet> unmet) {
    * The update of a dependency in the same disruption group waits for this service's unavailable
    * members, so they cannot wait for that update. The dependency's earlier tasks then count. A
    * member that runs but is not ready does not wait at all, because the dependency may need it to
-   * become ready.
+   * become ready. One-time work has no budget, so it is always awaited.
    */
   private static Optional<Reason> describeIfUnmet(
       ClusterState state, Service service, Dependency dependency) {
     List<Slot> unavailable =
-        state.spec(service.id()).stream()
-            .flatMap(state::disruptionGroup)
+        DisruptionBudget.servicesSharing(state, service)
             .filter(other -> other.meta().name().equals(dependency.service()))
             .flatMap(_ -> DisruptionBudget.of(state, service.id()).stream())
             .flatMap(budget -> budget.unavailable().stream())

@@ -8,11 +8,14 @@ import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.RebalanceStatus;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Samples;
@@ -419,6 +422,21 @@ class DisruptionBudgetTest {
 
     assertThat(run()).isEqualTo(isNew ? 3 : 2);
     assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
+  @Test
+  void unreadyMemberWaitsForAMigrationThatNamesItsGroup() {
+    startGroup(BUDGET);
+    fixture.service("migrate", 1, BUDGET, SpecModifier.restart(RestartPolicy.Condition.NONE));
+    Dependency migration =
+        new Dependency("migrate", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
+    fixture.updateService(
+        "mb", SpecModifier.image("mb:2"), SpecModifier.dependsOn(migration), BUDGET);
+    reportUnready(fixture.newestTask("mb", 1));
+
+    Service member = fixture.service("mb");
+    ServiceRevision revision = fixture.state().serviceRevision(member.revision()).orElseThrow();
+    assertThat(DependencyGate.of(fixture.state(), member, revision).isOpen()).isFalse();
   }
 
   @ParameterizedTest
