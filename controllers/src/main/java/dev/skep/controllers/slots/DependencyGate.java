@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>A spec that is superseded before its gate has opened never starts. Its dependencies may have
- * been rolled back, and only the newer spec is meant to run with their next version.
+ * been rolled back, and their next version belongs to the newer spec.
  *
  * <p>Rollbacks bypass the gate, because they must not depend on a service that might be broken.
  * Controllers check the gate before they start a task, and {@link Dependents} determines when to
@@ -175,6 +175,9 @@ public record DependencyGate(List<Unmet> unmet) {
   /** Returns whether a revision has no gate, or its gate has already let a task start. */
   public static boolean hasOpened(ClusterState state, Service service, ServiceRevision revision) {
     return bypassesGate(service, revision)
+        || StackHistory.of(state, revision.spec())
+            .limitedTo(service)
+            .hasConvergedWith(revision.spec())
         || hasStartedTask(
             Slot.all(state, service.id()),
             RolloutAttempts.equivalentRevisions(state, service.id(), revision.spec()));

@@ -38,8 +38,8 @@ import java.util.function.BiFunction;
  * @param slot the slot and its tasks
  * @param next the revision and dependency gate of the next task
  * @param gate the dependency gate of the newest desired task
- * @param superseded whether that task waits with a spec whose gate has never opened, and the next
- *     task has another spec
+ * @param superseded whether that task could start now, but its spec was replaced by that of the
+ *     next task before its gate had ever opened
  * @param attempts identifies the tasks that count as attempts to run the next task's spec
  * @param fence the singleton fence, if the waiting task or the next task is a singleton
  * @param startsFirst whether the current update order lets the next task run alongside the one that
@@ -127,15 +127,18 @@ public record SlotView(
     // While the dependency gate is closed, the slot keeps running its previous revision, for which
     // all attempts count.
     long since = next.revision().id().equals(service.revision()) ? service.rollout() : 0;
+    DependencyGate gate =
+        newestDesired
+            .map(placed -> next.gateOf(placed.task(), state, service))
+            .orElse(DependencyGate.OPEN);
     return new SlotView(
         service,
         slot,
         next,
+        gate,
         newestDesired
-            .map(placed -> next.gateOf(placed.task(), state, service))
-            .orElse(DependencyGate.OPEN),
-        newestDesired
-            .filter(placed -> placed.task().desired() == TaskState.READY)
+            .filter(placed -> placed.task().desired() == TaskState.READY && gate.isOpen())
+            .filter(placed -> !takesOverFromRunningSpec(slot, placed))
             .flatMap(placed -> state.serviceRevision(placed.task().revision()))
             .filter(waiting -> !waiting.spec().hasSameTaskConfig(next.revision().spec()))
             .filter(waiting -> !DependencyGate.hasOpened(state, service, waiting))
@@ -164,6 +167,14 @@ public record SlotView(
         OneTimeWork.isPerformedBy(state, service.id()),
         newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)),
         newestDesired.flatMap(placed -> LastReplica.deadline(state, placed)));
+  }
+
+  /** Only an open gate lets a new spec replace a task that has run. */
+  private static boolean takesOverFromRunningSpec(Slot slot, PlacedTask placed) {
+    int index = slot.tasks().indexOf(placed);
+    return placed.task().partOfRollout()
+        && index > 0
+        && slot.tasks().get(index - 1).task().status().runningSince() != null;
   }
 
   private static Optional<ServiceSpec> spec(ClusterState state, Id revision) {

@@ -86,6 +86,24 @@ class GatedTasksTest {
   }
 
   @Test
+  void taskOfAnUpdateStartsAlthoughALaterSpecWaits() {
+    ClusterFixture fixture = dbBecomesHealthy(webAndDb()).tasks("web", "1 running@b");
+    var old = fixture.newestTask("web", 1);
+    fixture.updateService("web", SpecModifier.image("web:2")).reconcile(UPDATE, SLOT.service());
+    var released = fixture.service("web").revision();
+    Dependency migration =
+        new Dependency("migrate", Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
+
+    fixture
+        .updateService("web", SpecModifier.image("web:3"), SpecModifier.dependsOn(migration))
+        .reportTask(old, TaskState.SHUTDOWN)
+        .reconcile(RESTART, SLOT);
+
+    assertThat(fixture.tasks("web")).containsExactly("1 shutdown@b -> shutdown", "1 pending");
+    assertThat(fixture.newestTask("web", 1).revision()).isEqualTo(released);
+  }
+
+  @Test
   void tasksStartImmediatelyIfGateIsOpen() {
     ClusterFixture fixture = dbBecomesHealthy(webAndDb()).reconcile(REPLICATED, SLOT.service());
     assertThat(fixture.tasks("web")).containsExactly("1 pending");

@@ -26,6 +26,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.task.RestartController;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -185,6 +186,18 @@ class HeldUpdateTest {
     fixture.reconcile(new ReplicatedServiceController(), WEB);
     assertThat(fixture.tasks("web")).contains("1 pending");
     assertThat(fixture.newestTask("web", 1).revision()).isEqualTo(previous);
+  }
+
+  @Test
+  void waitingTaskOfAConvergedSpecStartsWithoutTaskHistory() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    fixture.tasks("web", "1 ready@a -> ready");
+    updateBoth();
+    failDb();
+
+    fixture.reconcile(new RestartController(), new SlotId(WEB, 1));
+
+    assertThat(fixture.tasks("web")).containsExactly("1 ready@a");
   }
 
   @Test

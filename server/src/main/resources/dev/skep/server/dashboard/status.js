@@ -7,7 +7,7 @@ import { html, useState } from './preact.js';
 /** Number of problems that are listed until the user asks for all of them, so that the nodes stay in view. */
 const MAX_VISIBLE_PROBLEMS = 8;
 
-/** The same limit for warnings. The most urgent warnings come first. */
+/** Number of warnings that are listed until the user asks for all of them, most urgent first. */
 const MAX_VISIBLE_WARNINGS = 3;
 
 /** The health of the cluster: a verdict, a summary for each kind of object, and the problems, worst first. */
