@@ -354,7 +354,8 @@ class DashboardAdministrationIT {
         () -> {
           show("secrets", "Used by");
           assertThat(textOf("main .buttons")).isEmpty();
-          assertThat(textOf(".tabs a")).isEqualTo("Stacks,Services,Secrets,Configs,Git");
+          assertThat(textOf(".tabs a"))
+              .isEqualTo("Stacks,Services,Outdated images,Secrets,Configs,Git");
         });
   }
 
