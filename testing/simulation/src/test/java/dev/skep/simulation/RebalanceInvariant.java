@@ -103,8 +103,12 @@ final class RebalanceInvariant implements Invariant {
           desiredPeers(task, planned).anyMatch(peer -> peer.state() == TaskState.RUNNING),
           "a moved task stops only after its replacement is running",
           task);
+      // The same commit can scale the service down.
+      boolean removed = after.task(task.id()).orElseThrow().desired() == TaskState.REMOVE;
       require(
-          desiredPeers(task, after).findAny().isPresent(), "a move keeps one of its tasks", task);
+          removed || desiredPeers(task, after).findAny().isPresent(),
+          "a move keeps one of its tasks",
+          task);
     } else if (task.isAbandonedMove()) {
       observed.add("abandoned");
       require(task.moveTarget() != null, "an abandoned move keeps the old task", task);

@@ -274,6 +274,7 @@ final class RollingUpdateInvariant implements Invariant {
         && spec(state, task.revision()).hasDependencies()
         && state
             .tasksInSlot(task.service(), task.slotKey())
+            .filter(it -> it.desired() != TaskState.REMOVE)
             .noneMatch(
                 it -> it.revision().equals(task.revision()) && it.status().runningSince() != null);
   }
