@@ -10,6 +10,7 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.WaitReason;
+import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.simulation.SimEngine.Phase;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,6 +107,11 @@ final class ConvergenceCheck {
         .map(dev.skep.api.model.Stack.class::cast)
         .filter(dev.skep.api.model.Stack::isRemoving)
         .forEach(stack -> addProblem("stack " + stack.meta().name() + " is still being removed"));
+    state
+        .tasks()
+        .filter(task -> task.node() != null && state.node(task.node()).isEmpty())
+        .filter(task -> !task.shouldRun() && SingletonFence.mayHoldLease(state, task))
+        .forEach(task -> addProblem("task " + task.id() + " of a removed node may hold a lease"));
   }
 
   private void checkContainers() {
