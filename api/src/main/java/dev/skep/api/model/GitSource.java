@@ -125,6 +125,9 @@ public record GitSource(
     String commit = sync.commit().id();
     Function<GitSync, CommitStatus> toStatus =
         it -> new CommitStatus(commit, sync.number(), it.outcome(), it.cause());
+    if (sync.outcome() != RolloutOutcome.SUPERSEDED) {
+      return toStatus.apply(sync);
+    }
     Stream<CommitStatus> attempts =
         Stream.concat(
             reported.stream()
@@ -133,7 +136,6 @@ public record GitSource(
                 .filter(it -> it.number() > sync.number() && it.commit().id().equals(commit))
                 .map(toStatus));
     return attempts
-        .filter(_ -> sync.outcome() == RolloutOutcome.SUPERSEDED)
         .filter(it -> it.outcome() == RolloutOutcome.CONVERGED || it.outcome().isFailure())
         .reduce((first, next) -> first.outcome() == RolloutOutcome.CONVERGED ? first : next)
         .orElseGet(() -> toStatus.apply(sync));

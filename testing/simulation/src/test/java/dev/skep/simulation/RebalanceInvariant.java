@@ -103,7 +103,7 @@ final class RebalanceInvariant implements Invariant {
           desiredPeers(task, planned).anyMatch(peer -> peer.state() == TaskState.RUNNING),
           "a moved task stops only after its replacement is running",
           task);
-      // The same commit can scale the service down.
+      // A scale-down in this commit removes both tasks.
       boolean removed = after.task(task.id()).orElseThrow().desired() == TaskState.REMOVE;
       require(
           removed || desiredPeers(task, after).findAny().isPresent(),
