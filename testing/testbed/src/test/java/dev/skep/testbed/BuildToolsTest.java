@@ -15,18 +15,31 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what {@code make} does on a machine that has none of JDK 25, Maven and npm. */
+/** Tests what {@code make} does on a machine that has none of the build tools. */
 class BuildToolsTest {
   @TempDir Path machine;
 
   @BeforeEach
   void installBasicTools() throws IOException {
     Files.createDirectory(machine.resolve("bin"));
-    for (String tool : List.of("sed", "grep", "dirname", "readlink", "cp")) {
+    for (String tool :
+        List.of(
+            "sed",
+            "grep",
+            "dirname",
+            "readlink",
+            "cp",
+            "mv",
+            "rm",
+            "mkdir",
+            "tar",
+            "gzip",
+            "uname")) {
       Files.createSymbolicLink(machine.resolve("bin/" + tool), Command.find(tool).orElseThrow());
     }
     script("packages/bin/mvn", "");
     script("packages/bin/npm", "");
+    script("packages/bin/ssh-keygen", "");
     script("packages/jdk/bin/javac", "");
     Files.writeString(machine.resolve("packages/jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
     script("bin/apt-get", "[ \"$1\" = update ] || cp -R \"$HOME\"/packages/* \"$HOME\"");
@@ -57,7 +70,7 @@ class BuildToolsTest {
     script("bin/id", "echo 0");
 
     assertThat(ensureTools().orThrow().stderr())
-        .contains("apt-get install -y openjdk-25-jdk-headless maven npm");
+        .contains("apt-get install -y openjdk-25-jdk-headless maven npm openssh-client");
     assertThat(ensureTools().orThrow().stderr()).isEmpty();
   }
 
@@ -68,16 +81,49 @@ class BuildToolsTest {
     assertThat(result.succeeded()).isFalse();
     assertThat(result.stderr())
         .contains(
-            "JDK 25 and Maven", "  sudo apt-get install -y openjdk-25-jdk-headless maven npm\n");
+            "JDK 25, Maven, npm, ssh-keygen.",
+            "  sudo apt-get install -y openjdk-25-jdk-headless maven npm openssh-client\n");
     assertThat(machine.resolve("jdk")).doesNotExist();
+  }
+
+  /** Moves the JDK from the system's packages to its publisher, as on Debian 12. */
+  private void withoutJdkPackage() throws IOException {
+    script("bin/apt-cache", "exit 100");
+    Files.move(machine.resolve("packages/jdk"), machine.resolve("upstream"));
   }
 
   @Test
   void suggestsAnotherSourceIfSystemHasNoJdkPackage() throws IOException {
-    script("bin/apt-cache", "exit 100");
-    script("bin/micromamba", "");
+    withoutJdkPackage();
 
     assertThat(ensureTools().stderr())
-        .contains("  sudo apt-get install -y maven npm && micromamba create", "openjdk=25\n");
+        .contains(
+            "  sudo apt-get install -y curl maven npm openssh-client && ../../.mvn/install-jdk\n");
+  }
+
+  @Test
+  void installsJdkWithConda() throws IOException {
+    withoutJdkPackage();
+    script("bin/id", "echo 0");
+    script("bin/micromamba", "mkdir -p \"$5/lib\" && cp -R \"$HOME/upstream\" \"$5/lib/jvm\"");
+
+    assertThat(ensureTools().orThrow().stderr()).contains("Installing JDK 25 from conda-forge");
+    assertThat(ensureTools().orThrow().stderr()).isEmpty();
+  }
+
+  @Test
+  void downloadsJdkAgainAfterIncompleteDownload() throws IOException {
+    withoutJdkPackage();
+    script("bin/id", "echo 0");
+    String download =
+        "while [ \"$1\" != --output ]; do shift; done; tar -czf \"$2\" -C \"$HOME\" upstream";
+    script("packages/bin/curl", download + "; exit 18");
+
+    assertThat(ensureTools().stderr()).contains("could not be found: JDK 25.");
+
+    script("bin/curl", download);
+
+    assertThat(ensureTools().orThrow().stderr()).contains("Installing Eclipse Temurin 25");
+    assertThat(ensureTools().orThrow().stderr()).isEmpty();
   }
 }
