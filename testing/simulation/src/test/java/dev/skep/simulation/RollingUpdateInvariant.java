@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -268,15 +269,22 @@ final class RollingUpdateInvariant implements Invariant {
         .isPresent();
   }
 
-  /** Returns whether a task waits for its dependencies, and its slot has not run its spec. */
+  /**
+   * Returns whether a task waits for its dependencies, its slot has not run its spec, and it does
+   * not take over from a task that ran.
+   */
   private static boolean awaitsFirstStart(Task task, ClusterState state) {
+    List<Task> earlier =
+        state
+            .tasksInSlot(task.service(), task.slotKey())
+            .filter(it -> it.desired() != TaskState.REMOVE && !it.id().equals(task.id()))
+            .sorted(Comparator.comparingLong(it -> it.meta().version()))
+            .toList();
     return task.desired() == TaskState.READY
         && spec(state, task.revision()).hasDependencies()
-        && state
-            .tasksInSlot(task.service(), task.slotKey())
-            .filter(it -> it.desired() != TaskState.REMOVE)
-            .noneMatch(
-                it -> it.revision().equals(task.revision()) && it.status().runningSince() != null);
+        && earlier.stream()
+            .filter(it -> it.revision().equals(task.revision()) || it.equals(earlier.getLast()))
+            .noneMatch(it -> it.status().runningSince() != null);
   }
 
   private static void checkMayContinue(

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks that no rollout stalls without a recorded reason. If a slot does not run the latest spec,
  * then the update must be paused, the slot must have a wait reason, or a task for that spec must
- * have been attempted and abandoned. Attempts for an earlier request do not count, even if it had
- * the same spec.
+ * have been attempted and abandoned. Attempts that were abandoned before the request do not count,
+ * even if they had the same spec.
  */
 final class StalledRolloutInvariant implements Invariant {
   private static final String NAME = "rollouts do not stall without a reason";
@@ -176,7 +176,9 @@ final class StalledRolloutInvariant implements Invariant {
     Task newest =
         tasks.stream().max(Comparator.comparingLong(task -> task.meta().version())).orElseThrow();
     boolean tried =
-        newest.meta().version() >= lastRolloutRequest.getOrDefault(service.id(), 0L)
+        (newest.shouldRun()
+                || newest.abandonedInRevision()
+                    >= lastRolloutRequest.getOrDefault(service.id(), 0L))
             && spec(state, newest.revision()).hasSameTaskConfig(spec);
     Optional<Reason> reason = state.waitReason(service.id());
     boolean abandoned = reason.filter(it -> it.has(ReasonCode.REPLACEMENTS_ABANDONED)).isPresent();
