@@ -96,14 +96,13 @@ record SidPackages(String name, List<String> packages) {
       System.err.println("Debian sid is unreachable; using cached " + cached.get());
       return cached.get();
     }
+    String alternative =
+        equals(ENGINE)
+            ? ", or run with -D%s=%s".formatted(Engines.PROPERTY, Engines.INSTALLED.label())
+            : "";
     throw new TestBedException(
-        ("cannot download the latest %s from Debian sid; make sure that apt can reach a Debian"
-                + " mirror, or run with -D%s=%s. %s")
-            .formatted(
-                packages.getFirst(),
-                Engines.PROPERTY,
-                Engines.INSTALLED.label(),
-                result.stderr().strip()));
+        "cannot download the latest %s from Debian sid; make sure that apt can reach a Debian mirror%s. %s"
+            .formatted(packages.getFirst(), alternative, result.stderr().strip()));
   }
 
   private Optional<Path> cached() throws IOException {
