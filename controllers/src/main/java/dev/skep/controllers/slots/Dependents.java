@@ -50,13 +50,11 @@ public final class Dependents {
         yield affected;
       }
       // An apply can accept the spec of a rolled-back dependency without changing any service.
-      case Change.Updated(Stack _, Stack after) ->
+      case Change.Updated(Stack before, Stack after) ->
           after.current().stream()
               .flatMap(applied -> applied.services().keySet().stream().sorted())
               .flatMap(name -> state.serviceByName(name).stream())
-              .filter(service ->
-                  service.wasRolledBack()
-                      || (service.update() != null && service.update().isRollback()))
+              .filter(new StackHistory(state, before.revisions())::isRestored)
               .flatMap(service -> state.allDependents(service).stream())
               .toList();
       case Change.Updated(GitSource before, GitSource after)

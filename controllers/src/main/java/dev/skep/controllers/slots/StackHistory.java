@@ -27,11 +27,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
    * restored one.
    */
   boolean isRolledBackUnder(Service dependency, ServiceSpec dependent) {
-    // A later change, such as scaling, ends the status of a rollback.
-    boolean rolledBack =
-        dependency.wasRolledBack()
-            || (dependency.update() != null && dependency.update().isRollback());
-    if (!rolledBack || revisions.isEmpty()) {
+    if (!isRestored(dependency) || revisions.isEmpty()) {
       return false;
     }
     ServiceSpec restored = state.spec(dependency.id()).orElseThrow();
@@ -43,15 +39,31 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
             .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
   }
 
+  /** Returns whether a service has a task template that a rollback restores or has restored. */
+  boolean isRestored(Service service) {
+    // A later change, such as scaling, ends the status of a rollback.
+    return service.wasRolledBack()
+        || (service.update() != null && service.update().isRollback())
+        || isOnlyInEarlierRevisions(state.spec(service.id()).orElseThrow());
+  }
+
+  /** Recognizes a restored task template after a forced update, which replaces its cause. */
+  private boolean isOnlyInEarlierRevisions(ServiceSpec spec) {
+    return !revisions.isEmpty()
+        && revisions.getLast().services().containsKey(spec.name())
+        && !contains(revisions.getLast(), spec)
+        && revisions.stream().anyMatch(applied -> contains(applied, spec));
+  }
+
   /**
    * Returns whether a rollback has left a service with another task template than the latest apply
    * of its stack requested. The files of a service that follows its tag request no specific digest.
    */
   public static boolean isRolledBackFromFiles(ClusterState state, Service service) {
-    if (!service.wasRolledBack()) {
+    ServiceSpec restored = state.spec(service.id()).orElseThrow();
+    if (!service.wasRolledBack() && !of(state, restored).isOnlyInEarlierRevisions(restored)) {
       return false;
     }
-    ServiceSpec restored = state.spec(service.id()).orElseThrow();
     return state
         .stackByName(Stack.nameIn(restored.labels()))
         .flatMap(Stack::current)

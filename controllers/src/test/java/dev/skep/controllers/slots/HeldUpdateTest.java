@@ -118,16 +118,22 @@ class HeldUpdateTest {
     assertThat(gate()).as("after a retry and scaling").contains("rolled back");
   }
 
-  @Test
-  void applyThatAcceptsRestoredSpecReleasesDependent() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void applyThatAcceptsRestoredSpecReleasesDependent(boolean restarted) {
     deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
     updateBoth();
     failDb();
+    if (restarted) {
+      fixture.updateService("db", spec -> spec.withTask(spec.task().withForceUpdate(1)));
+    }
+    assertThat(gate()).contains("rolled back");
     Stack before = fixture.state().stackByName("shop").orElseThrow();
     recordApply(RolloutOutcome.PROGRESSING);
     Stack after = fixture.state().stackByName("shop").orElseThrow();
 
-    assertThat(gate()).isEmpty();
+    assertThat(gate()).doesNotContain("rolled back");
+    assertThat(gate().isEmpty()).as("db's task has its current spec").isEqualTo(!restarted);
     assertThat(Dependents.affectedBy(new Change.Updated(before, after), fixture.state()))
         .containsExactly(fixture.service("web"));
   }

@@ -83,8 +83,9 @@ class CliStackOrderTest {
     write("data", InMemoryManager.BROKEN_IMAGE, "");
     write("shop", "shop:2", "data/app");
     assertThat(applyAll().code()).isEqualTo(3);
-    // Scaling ends the status of the rollback, but does not fix the dependency.
+    // Scaling and restarting end the status of the rollback, but do not fix the dependency.
     cli.runOk("service", "scale", "data_app=2");
+    cli.runOk("service", "update", "--force", "data_app");
     assertThat(cli.runOk("describe", "service", "shop_app"))
         .contains("DependencyFailed", "service data_app, whose update was rolled back");
     assertThat(runningImages("shop_app")).containsExactly("shop:1");

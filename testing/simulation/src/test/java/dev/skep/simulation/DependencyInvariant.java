@@ -253,10 +253,22 @@ final class DependencyInvariant implements Invariant {
         .serviceByName(dependency.service())
         .filter(_ -> dependency.required())
         .filter(found ->
-            found.wasRolledBack() || (found.update() != null && found.update().isRollback()))
+            found.wasRolledBack()
+                || (found.update() != null && found.update().isRollback())
+                || hasAppliedTemplate(state, found))
         .flatMap(found -> state.spec(found.id()))
         .flatMap(restored -> applied.filter(it -> !it.spec().hasSameTaskConfig(restored)))
         .isPresent();
+  }
+
+  /** Returns whether a stack revision has a service's task template, ignoring forced updates. */
+  private static boolean hasAppliedTemplate(ClusterState state, Service service) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    return state.stackByName(Stack.nameIn(spec.labels())).stream()
+        .flatMap(stack -> stack.revisions().stream())
+        .flatMap(applied -> Stream.ofNullable(applied.services().get(spec.name())))
+        .flatMap(id -> state.serviceRevision(id).stream())
+        .anyMatch(it -> it.spec().withForceUpdateOf(spec).hasSameTaskConfig(spec));
   }
 
   private static boolean isMet(ClusterState state, Dependency dependency) {
