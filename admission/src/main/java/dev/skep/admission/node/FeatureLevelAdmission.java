@@ -55,7 +55,9 @@ public final class FeatureLevelAdmission {
     }
     if (node.hasPendingPackage()) {
       // The installed version can be an earlier one.
-      return Optional.of(subject + " waits to restart with another package");
+      return Optional.of(
+          subject
+              + " has not finished its restart with another package (see 'journalctl -u skepd-upgrade' there)");
     }
     return FeatureLevel.of(node.description()) < level
         ? Optional.of(subject + " still runs skep " + node.description().skepVersion())

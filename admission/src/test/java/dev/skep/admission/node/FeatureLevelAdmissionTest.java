@@ -52,7 +52,7 @@ class FeatureLevelAdmissionTest {
     Map<String, String> labels = Map.of(Node.MAINTENANCE_LABEL, "pending,,skepd-upgrade@a,,,");
     ClusterState state = state(1, node.withMeta(node.meta().withLabels(labels)));
     assertThatThrownBy(() -> FeatureLevelAdmission.raise(state, REQUEST))
-        .hasMessageContaining("node a waits to restart");
+        .hasMessageContaining("node a has not finished its restart");
   }
 
   @Test

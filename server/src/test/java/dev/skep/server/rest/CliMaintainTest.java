@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Task;
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.value.SkepVersion;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.server.cluster.pki.ClusterCa;
@@ -154,6 +155,8 @@ class CliMaintainTest {
     assertThat(hosts.run(1, REBOOT)).contains("node-1");
     // After a reboot, the package continues with the lock that it has.
     hosts.run(0, restart);
+    assertThat(hosts.run(3, restart + " --done")).contains("run 'systemctl restart skepd'");
+    cli.manager().setDaemonVersion(SkepVersion.current());
     hosts.run(0, restart + " --done");
     assertInService();
   }
@@ -167,6 +170,7 @@ class CliMaintainTest {
     cli.manager().skipTime(Duration.ofSeconds(2));
     hosts.setTime(cli.manager().clock().instant());
     hosts.run(0, "cluster await-restart");
+    cli.manager().setDaemonVersion(SkepVersion.current());
     hosts.run(0, unplaceable + "during web:1");
     hosts.run(0, "wait service during --for degraded");
 

@@ -163,6 +163,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer, standbyCopies);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private volatile boolean holdsStarts;
+  private volatile String daemonVersion = VERSION;
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
   private final InMemoryDataConnections dataConnections = new InMemoryDataConnections();
@@ -714,6 +715,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     store.commit(Transaction.of(Id.random(RANDOM), List.of(mutations)));
   }
 
+  /** Sets the version that this daemon reports about itself, as after a restart. */
+  void setDaemonVersion(String version) {
+    daemonVersion = version;
+  }
+
   @Override
   public NodeInfo info() {
     boolean member = unavailableReason == null;
@@ -728,7 +734,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         "",
         "",
         member ? List.of(new ManagerAddress(SELF, "10.0.0.1:2377")) : List.of(),
-        host(selfHostname),
+        host(selfHostname).withSkepVersion(daemonVersion),
         "",
         "",
         List.of());

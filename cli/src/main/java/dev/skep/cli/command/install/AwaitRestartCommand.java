@@ -1,5 +1,6 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
@@ -31,6 +32,7 @@ final class AwaitRestartCommand extends ClientCommand {
   public Integer call() {
     ProvisioningSteps steps = new ProvisioningSteps(invocation(), timeout.waiter(invocation()));
     if (done) {
+      steps.await("", Duration.ZERO, this::findOtherVersion);
       steps.await("", ProvisioningSteps.STABLE_PERIOD, this::findReleaseBlocker);
       steps.retry(this::release);
     } else {
@@ -48,17 +50,24 @@ final class AwaitRestartCommand extends ClientCommand {
       return Optional.of("the manager is " + info.state());
     }
     RestartLock lock = read(info);
-    boolean autolock = info.settings().autolock();
-    RestartLock.Step step = autolock ? lock.postpone("autolock is on") : lock.next();
+    Optional<String> manual = lock.whyManual(info.settings().autolock());
+    RestartLock.Step step = manual.map(lock::postpone).orElseGet(lock::next);
     step.stage()
         .ifPresent(stage ->
             patch(lock, Map.of(MaintenanceLabel.KEY, lock.label(stage).text()), List.of()));
-    if (autolock) {
-      throw CliException.failed(
-          "with autolock, an administrator must restart the managers, one at a time; run"
-              + " 'systemctl restart skepd' and 'skep swarm unlock' on this host");
+    if (manual.isPresent()) {
+      throw CliException.failed(manual.get());
     }
     return step.blocker();
+  }
+
+  /** Until the daemon runs the installed version, its label must prevent a finalization. */
+  private Optional<String> findOtherVersion() {
+    return Optional.of(info().version())
+        .filter(running -> !running.equals(SkepVersion.current()))
+        .map(running ->
+            "skepd runs version %s instead of %s; run 'systemctl restart skepd'"
+                .formatted(running, SkepVersion.current()));
   }
 
   private Optional<String> findReleaseBlocker() {

@@ -37,7 +37,7 @@ public final class ClusterCommands extends CommandGroup {
             .sorted()
             .toList();
     if (versions.size() != 1) {
-      return "The nodes run skep %s. To upgrade the remaining nodes, run 'skep cluster upgrade'.\n"
+      return "The nodes run skep %s. To install one version on all of them, run 'skep cluster upgrade'.\n"
           .formatted(String.join(" and ", versions));
     }
     String state =

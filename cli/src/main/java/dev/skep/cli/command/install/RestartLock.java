@@ -32,6 +32,23 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
     return info.role().equals("manager") && !List.of("locked", "error").contains(info.state());
   }
 
+  /**
+   * Returns why only an administrator may restart this manager. A cluster also has two managers
+   * while a lost one is being replaced.
+   */
+  Optional<String> whyManual(boolean autolock) {
+    if (autolock) {
+      return Optional.of(
+          "with autolock, an administrator must restart the managers, one at a time; run"
+              + " 'systemctl restart skepd', 'skep swarm unlock' and 'skep cluster await-restart --done' on this host");
+    }
+    return nodes.stream().filter(UpgradeRules::isManager).count() == 2
+        ? Optional.of(
+            "a restart would break the quorum of two managers; add a third manager, or accept that"
+                + " and run 'systemctl restart skepd' and 'skep cluster await-restart --done' on this host")
+        : Optional.empty();
+  }
+
   Step next() {
     Optional<String> quorum = UpgradeRules.quorumProblem(self.id(), nodes);
     List<NodeView> busy = nodes.stream().filter(this::isBusy).toList();
@@ -109,7 +126,7 @@ record RestartLock(NodeView self, List<NodeView> nodes, Instant now) {
 
   private String describe(NodeView node) {
     return isRestarting(node)
-        ? "manager %s is restarting; see 'journalctl -u skepd-upgrade' there, or demote it if it is lost"
+        ? "manager %s has not finished its restart; see 'journalctl -u skepd-upgrade' there, or demote it if it is lost"
             .formatted(node.hostname())
         : "%s has not finished maintaining the cluster"
             .formatted(MaintenanceLabel.of(node).orElseThrow().operator());

@@ -103,4 +103,14 @@ class RestartLockTest {
 
     assertThat(read("b").next().stage()).contains(Stage.STARTED);
   }
+
+  @Test
+  void managerWaitsWhileALostOneIsBeingReplaced() {
+    statuses.put("a", "worker");
+    assertThat(read("b").whyManual(false).orElseThrow()).contains("add a third manager");
+
+    statuses.remove("a");
+    assertThat(read("b").whyManual(false)).isEmpty();
+    assertThat(read("b").whyManual(true).orElseThrow()).contains("skep swarm unlock");
+  }
 }

@@ -127,7 +127,7 @@ final class ChecklistWarnings {
             .toList();
     String remedy =
         state.cluster().filter(cluster -> cluster.unlockKey() != null).isPresent()
-            ? "with autolock, run 'systemctl restart skepd' and 'skep swarm unlock' on one host at a time"
+            ? "with autolock, run 'systemctl restart skepd', 'skep swarm unlock' and 'skep cluster await-restart --done' on one host at a time"
             : "'journalctl -u skepd-upgrade' on a host shows what it waits for";
     return names.isEmpty()
         ? Stream.empty()

@@ -120,10 +120,11 @@ class AptRepositoryIT {
   @Test
   @Order(4)
   void managersOfThisReleaseRestartOneAtATime() {
-    hosts.ann("skep cluster finalize").orThrow();
     List<String> daemons = daemons();
-    assertThat(hosts.root(1, "! " + APT + "install --allow-downgrades /test/previous/*.deb"))
-        .contains("feature level", "nothing was installed");
+    String downgrade = "! " + APT + "install --allow-downgrades /test/previous/*.deb";
+    assertThat(hosts.root(1, downgrade)).contains("without waiting for the other managers");
+    hosts.ann("skep cluster finalize").orThrow();
+    assertThat(hosts.root(1, downgrade)).contains("feature level", "nothing was installed");
     assertThat(daemons()).isEqualTo(daemons);
     hosts.publishNextRelease();
     publish("signing.key", "release", "next");
@@ -152,7 +153,10 @@ class AptRepositoryIT {
 
     assertThat(daemons()).isEqualTo(daemons);
     assertThat(hosts.root(1, "skepd --version")).contains(NextRelease.VERSION);
-    hosts.root(1, APT + "install skep=" + NextRelease.VERSION);
+    assertThat(hosts.root(1, "apt-cache policy skep")).contains("Candidate: " + previous);
+    assertThat(hosts.root(1, "! skep cluster await-restart --done --timeout 2s 2>&1"))
+        .contains("skepd runs version " + NextRelease.VERSION);
+    hosts.root(1, APT + "install skep=" + NextRelease.VERSION + "; ! ls /etc/apt/preferences.d/*");
     hosts.root(2, "dpkg-reconfigure skep 2>&1");
     awaitRestarts();
     onAll("[ -x \"$(readlink /proc/$(systemctl show --value -p MainPID skepd)/exe)\" ]");
