@@ -34,6 +34,7 @@ class BuildToolsTest {
             "mkdir",
             "tar",
             "gzip",
+            "sha256sum",
             "uname")) {
       Files.createSymbolicLink(machine.resolve("bin/" + tool), Command.find(tool).orElseThrow());
     }
@@ -112,7 +113,7 @@ class BuildToolsTest {
   }
 
   @Test
-  void downloadsJdkAgainAfterIncompleteDownload() throws IOException {
+  void downloadsJdkAgainAfterIncompleteOrChangedDownload() throws IOException {
     withoutJdkPackage();
     script("bin/id", "echo 0");
     String download =
@@ -122,6 +123,11 @@ class BuildToolsTest {
     assertThat(ensureTools().stderr()).contains("could not be found: JDK 25.");
 
     script("bin/curl", download);
+    assertThat(ensureTools().stderr())
+        .contains("does not match its checksum", "could not be found: JDK 25.");
+
+    Files.delete(machine.resolve("bin/sha256sum"));
+    script("bin/sha256sum", "");
 
     assertThat(ensureTools().orThrow().stderr()).contains("Installing Eclipse Temurin 25");
     assertThat(ensureTools().orThrow().stderr()).isEmpty();
