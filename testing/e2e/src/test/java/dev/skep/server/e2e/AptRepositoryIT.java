@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -122,7 +121,9 @@ class AptRepositoryIT {
   void managersOfThisReleaseRestartOneAtATime() {
     List<String> daemons = daemons();
     String downgrade = "! " + APT + "install --allow-downgrades /test/previous/*.deb";
-    assertThat(hosts.root(1, downgrade)).contains("without waiting for the other managers");
+    // skepd-upgrade holds the installer's lock in this way.
+    assertThat(hosts.root(1, "exec 9> /run/skep-install.lock; flock --shared 9; " + downgrade))
+        .contains("without waiting for the other managers");
     hosts.ann("skep cluster finalize").orThrow();
     assertThat(hosts.root(1, downgrade)).contains("feature level", "nothing was installed");
     assertThat(daemons()).isEqualTo(daemons);
@@ -170,7 +171,7 @@ class AptRepositoryIT {
 
     onAll(APT + "install --reinstall skep");
 
-    awaitStatus(text -> text.contains("installed on node-1, node-2, node-3, but"));
+    awaitOutput(1, "skep status", "installed on node-1, node-2, node-3, but");
     assertThat(daemons()).isEqualTo(daemons);
     // The daemons can still start processes, although their files have been replaced.
     hosts
@@ -180,6 +181,26 @@ class AptRepositoryIT {
       hosts.root(
           host,
           "systemctl restart skepd; skep swarm unlock < /test/unlock; skep cluster await-restart --done");
+    }
+    awaitRestarts();
+    assertThat(hosts.ann("skep status").stdout()).doesNotContain("RestartPending");
+  }
+
+  @Test
+  @Order(7)
+  void twoManagersWaitForAnAdministrator() {
+    hosts.ann("skep swarm update --autolock=false; skep node demote node-3").orThrow();
+    awaitOutput(3, "skep info", "Is Manager: false");
+    List<String> daemons = daemons().subList(0, 2);
+
+    onAll(APT + "install --reinstall skep");
+
+    for (int host = 1; host <= 2; host++) {
+      awaitOutput(host, "journalctl -u skepd-upgrade", "of two managers");
+    }
+    assertThat(daemons()).startsWith(daemons.toArray(String[]::new));
+    for (int host = 1; host <= 2; host++) {
+      hosts.root(host, "systemctl restart skepd; skep cluster await-restart --done");
     }
     awaitRestarts();
     assertThat(hosts.ann("skep status").stdout()).doesNotContain("RestartPending");
@@ -225,11 +246,11 @@ class AptRepositoryIT {
                 .containsOnly(""));
   }
 
-  private static void awaitStatus(Predicate<String> condition) {
+  private static void awaitOutput(int host, String script, String expected) {
     await()
         .atMost(SshTestBed.TIMEOUT)
         .pollInterval(Duration.ofSeconds(3))
-        .until(() -> hosts.ann("skep status").stdout(), condition);
+        .untilAsserted(() -> assertThat(hosts.root(host, script + " || true")).contains(expected));
   }
 
   /** Replaces the repository. Without a key, it is signed with a new one. */
