@@ -94,9 +94,24 @@ public record Service(
 
   /** Returns whether the task template results from an automatic or a manual rollback. */
   public boolean wasRolledBack() {
-    return lastRolloutCause()
-        .filter(cause -> cause.failure() || ServiceRevision.Cause.isManualRollback(cause))
-        .isPresent();
+    return lastRolloutCause().filter(Service::isRollback).isPresent();
+  }
+
+  /**
+   * Returns whether a rollback ended the rollout of the revision with the given number. Returns
+   * false once later changes have displaced that rollout from {@link #changes}.
+   */
+  public boolean wasRolledBackFrom(long number) {
+    List<SpecChange> rollouts = changes.stream().filter(SpecChange::replacesTasks).toList();
+    return rollouts.stream().anyMatch(it -> it.revision() <= number)
+        && rollouts.stream()
+            .filter(it -> it.revision() > number)
+            .limit(1)
+            .anyMatch(it -> isRollback(it.cause()));
+  }
+
+  private static boolean isRollback(ServiceRevision.Cause cause) {
+    return cause.failure() || ServiceRevision.Cause.isManualRollback(cause);
   }
 
   /** Returns the status of the image tag, which is empty at first. */

@@ -39,15 +39,31 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
             .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
   }
 
-  /** Returns whether a service has a task template that a rollback restores or has restored. */
+  /** Returns whether a service is being rolled back, or has been and was not applied since. */
   boolean isRestored(Service service) {
-    // A later change, such as scaling, ends the status of a rollback.
+    return (service.update() != null && service.update().isRollback()) || hasGoneBack(service);
+  }
+
+  /** A later change, such as scaling or a restart, ends the status of a rollback. */
+  private boolean hasGoneBack(Service service) {
     return service.wasRolledBack()
-        || (service.update() != null && service.update().isRollback())
+        || wasLatestApplyRolledBack(service)
         || isOnlyInEarlierRevisions(state.spec(service.id()).orElseThrow());
   }
 
-  /** Recognizes a restored task template after a forced update, which replaces its cause. */
+  /** Only an apply is the fix. A direct change may merely help to diagnose the failure. */
+  private boolean wasLatestApplyRolledBack(Service service) {
+    return revisions.reversed().stream()
+        .findFirst()
+        .map(latest -> latest.services().get(service.meta().name()))
+        .flatMap(state::serviceRevision)
+        .filter(applied -> applied.service().equals(service.id()))
+        .filter(applied -> !ServiceRevision.Cause.isImageUpdate(applied.cause()))
+        .filter(applied -> service.wasRolledBackFrom(applied.number()))
+        .isPresent();
+  }
+
+  /** Recognizes a restored task template when the service no longer records its rollback. */
   private boolean isOnlyInEarlierRevisions(ServiceSpec spec) {
     return !revisions.isEmpty()
         && revisions.getLast().services().containsKey(spec.name())
@@ -61,7 +77,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
    */
   public static boolean isRolledBackFromFiles(ClusterState state, Service service) {
     ServiceSpec restored = state.spec(service.id()).orElseThrow();
-    if (!service.wasRolledBack() && !of(state, restored).isOnlyInEarlierRevisions(restored)) {
+    if (!of(state, restored).hasGoneBack(service)) {
       return false;
     }
     return state

@@ -13,6 +13,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
+import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
@@ -136,6 +137,50 @@ class HeldUpdateTest {
     assertThat(gate().isEmpty()).as("db's task has its current spec").isEqualTo(!restarted);
     assertThat(Dependents.affectedBy(new Change.Updated(before, after), fixture.state()))
         .containsExactly(fixture.service("web"));
+  }
+
+  @Test
+  void onlyAnApplyFixesARolledBackDependency() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    updateBoth();
+    failDb();
+
+    fixture.updateService("db", SpecModifier.image("db:1-debug"));
+    assertThat(gate()).contains("rolled back");
+    assertThat(isDbRolledBackFromFiles()).isTrue();
+
+    recordApply(RolloutOutcome.PROGRESSING);
+    assertThat(gate()).doesNotContain("rolled back");
+    assertThat(isDbRolledBackFromFiles()).isFalse();
+  }
+
+  @Test
+  void rollbackOfADirectChangeDoesNotRequireAnApply() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    updateBoth();
+    fixture.updateService("db", SpecModifier.image("db:3"));
+    failDb();
+
+    // The rollback passes through each position of the bounded history.
+    for (int i = 0; i <= SpecChange.MAX_HISTORY; i++) {
+      fixture.updateService("db", SpecModifier.image("db:4." + i));
+      assertThat(isDbRolledBackFromFiles()).isFalse();
+    }
+  }
+
+  @Test
+  void directReturnToAnEarlierSpecCountsAsARollback() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    updateBoth();
+
+    fixture.updateService("db", SpecModifier.image("db:1"));
+
+    assertThat(gate()).contains("rolled back");
+    assertThat(isDbRolledBackFromFiles()).isTrue();
+  }
+
+  private boolean isDbRolledBackFromFiles() {
+    return StackHistory.isRolledBackFromFiles(fixture.state(), fixture.service("db"));
   }
 
   @Test

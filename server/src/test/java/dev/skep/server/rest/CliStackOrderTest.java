@@ -83,9 +83,10 @@ class CliStackOrderTest {
     write("data", InMemoryManager.BROKEN_IMAGE, "");
     write("shop", "shop:2", "data/app");
     assertThat(applyAll().code()).isEqualTo(3);
-    // Scaling and restarting end the status of the rollback, but do not fix the dependency.
+    // Direct changes end the status of the rollback, but do not fix the dependency.
     cli.runOk("service", "scale", "data_app=2");
     cli.runOk("service", "update", "--force", "data_app");
+    cli.runOk("service", "update", "--env-add", "DEBUG=1", "data_app");
     assertThat(cli.runOk("describe", "service", "shop_app"))
         .contains("DependencyFailed", "service data_app, whose update was rolled back");
     assertThat(runningImages("shop_app")).containsExactly("shop:1");

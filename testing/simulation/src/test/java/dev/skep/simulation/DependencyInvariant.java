@@ -255,6 +255,7 @@ final class DependencyInvariant implements Invariant {
         .filter(found ->
             found.wasRolledBack()
                 || (found.update() != null && found.update().isRollback())
+                || applied.filter(it -> found.wasRolledBackFrom(it.number())).isPresent()
                 || hasAppliedTemplate(state, found))
         .flatMap(found -> state.spec(found.id()))
         .flatMap(restored -> applied.filter(it -> !it.spec().hasSameTaskConfig(restored)))
