@@ -271,7 +271,7 @@ final class RollingUpdateInvariant implements Invariant {
 
   /**
    * Returns whether a task waits for its dependencies, its slot has not run its spec, and it does
-   * not take over from a task that ran.
+   * not take over from a task that ran. A task that fills an empty slot takes over from none.
    */
   private static boolean awaitsFirstStart(Task task, ClusterState state) {
     List<Task> earlier =
@@ -283,7 +283,9 @@ final class RollingUpdateInvariant implements Invariant {
     return task.desired() == TaskState.READY
         && spec(state, task.revision()).hasDependencies()
         && earlier.stream()
-            .filter(it -> it.revision().equals(task.revision()) || it.equals(earlier.getLast()))
+            .filter(it ->
+                it.revision().equals(task.revision())
+                    || (task.partOfRollout() && it.equals(earlier.getLast())))
             .noneMatch(it -> it.status().runningSince() != null);
   }
 

@@ -270,7 +270,9 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
 
       commit(ServiceOperations.scale(WEB, 3));
-      commit(services.update(WEB, image(SpecGenerator.image(3))::apply));
+      if (world.random().withProbability(0.5)) {
+        commit(services.update(WEB, image(SpecGenerator.image(3))::apply));
+      }
       converge();
       assertThat(state().serviceByName(updated.name()).orElseThrow().update()).isNull();
 
