@@ -1,5 +1,6 @@
 package dev.skep.admission.images;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.GitSource;
@@ -24,10 +25,12 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -292,15 +295,26 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
   /**
    * Returns the member whose digest an apply gives to one that {@linkplain #hasRolledBackDigest has
    * a rolled-back digest}. If every restored digest has been rolled back at some time, that is the
-   * member that has just left this digest.
+   * member that has just left this digest. A member returns to a digest that it has rolled back
+   * itself only if it depends on that one, whose apply would otherwise release it.
    */
   Optional<Service> restoredFor(Service member) {
     String digest = spec(member).image().digest();
     Stream<Service> left =
         services.stream()
             .filter(it -> it.wasRolledBack() && !member.wasRolledBack())
-            .filter(it -> hasRolledBack(it, digest) && spec(it).image().isPinned());
+            .filter(it -> hasRolledBack(it, digest) && spec(it).image().isPinned())
+            .filter(it ->
+                !hasRolledBack(member, spec(it).image().digest())
+                    || dependsOn(member, it, new HashSet<>()));
     return restored().or(left::findFirst).filter(_ -> hasRolledBackDigest(member));
+  }
+
+  private boolean dependsOn(Service member, Service dependency, Set<Id> visited) {
+    return state
+        .dependents(dependency.meta().name())
+        .filter(it -> visited.add(it.id()))
+        .anyMatch(it -> it.id().equals(member.id()) || dependsOn(member, it, visited));
   }
 
   /** Returns the digest to which the other members return now, after an automatic rollback. */

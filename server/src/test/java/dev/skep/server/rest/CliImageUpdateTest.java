@@ -166,6 +166,21 @@ class CliImageUpdateTest {
   }
 
   @Test
+  void applyDoesNotReturnADependencyToADigestThatItHasRolledBack() throws Exception {
+    apply("");
+    push(2);
+    check();
+    cli.runOk("service", "rollback", "s_web");
+    push(3);
+    cli.runOk("image", "update", "s_web");
+    cli.runOk("service", "rollback", "s_worker");
+
+    apply("");
+
+    assertThat(digests()).containsExactly(digest(3), digest(2));
+  }
+
+  @Test
   void dependentStackDoesNotRunADigestThatItsDependencyRolledBack() throws Exception {
     apply("");
     cli.write("a.yml", "x-skep: {depends_on: [s/web]}\n" + STACK.formatted(""));
