@@ -173,7 +173,7 @@ class NodeSocketsTest {
       Thread response = Thread.startVirtualThread(() -> sendLargeResponse(engineSide));
       assertThat(client.in().transferTo(OutputStream.nullOutputStream()))
           .isEqualTo(LARGE_RESPONSE_BYTES);
-      assertThat(response.isAlive()).isFalse();
+      until(() -> !response.isAlive());
     }
   }
 
