@@ -110,6 +110,12 @@ public record Service(
             .anyMatch(it -> isRollback(it.cause()));
   }
 
+  /** Returns whether {@link #changes} may have dropped the rollout of the given revision number. */
+  public boolean mayHaveDroppedRolloutOf(long number) {
+    return changes.size() == SpecChange.MAX_HISTORY
+        && changes.stream().noneMatch(it -> it.replacesTasks() && it.revision() <= number);
+  }
+
   private static boolean isRollback(ServiceRevision.Cause cause) {
     return cause.failure() || ServiceRevision.Cause.isManualRollback(cause);
   }

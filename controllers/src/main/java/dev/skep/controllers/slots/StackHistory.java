@@ -59,7 +59,11 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
         .flatMap(state::serviceRevision)
         .filter(applied -> applied.service().equals(service.id()))
         .filter(applied -> !ServiceRevision.Cause.isImageUpdate(applied.cause()))
-        .filter(applied -> service.wasRolledBackFrom(applied.number()))
+        .filter(applied ->
+            // The stack keeps a failure for longer than the service keeps its changes.
+            service.mayHaveDroppedRolloutOf(applied.number())
+                ? revisions.getLast().status().outcome().isFailure()
+                : service.wasRolledBackFrom(applied.number()))
         .isPresent();
   }
 

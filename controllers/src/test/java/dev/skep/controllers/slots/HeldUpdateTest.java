@@ -27,6 +27,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.service.ReplicatedServiceController;
+import dev.skep.controllers.stack.StackRevisionController;
 import dev.skep.controllers.task.RestartController;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,6 +149,14 @@ class HeldUpdateTest {
     fixture.updateService("db", SpecModifier.image("db:1-debug"));
     assertThat(gate()).contains("rolled back");
     assertThat(isDbRolledBackFromFiles()).isTrue();
+
+    fixture.reconcile(new StackRevisionController(), Samples.id("shop"));
+    for (int i = 0; i <= SpecChange.MAX_HISTORY; i++) {
+      fixture.updateService("db", SpecModifier.image("db:1-debug" + i));
+      fixture.reconcile(new StackRevisionController(), Samples.id("shop"));
+      assertThat(gate()).as("after %d further changes", i + 1).contains("rolled back");
+      assertThat(isDbRolledBackFromFiles()).isTrue();
+    }
 
     recordApply(RolloutOutcome.PROGRESSING);
     assertThat(gate()).doesNotContain("rolled back");

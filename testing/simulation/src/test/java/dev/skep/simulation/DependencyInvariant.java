@@ -243,12 +243,11 @@ final class DependencyInvariant implements Invariant {
   }
 
   private static boolean isRolledBack(ClusterState state, ServiceSpec spec, Dependency dependency) {
+    Optional<Stack.Revision> latest =
+        state.stackByName(Stack.nameIn(spec.labels())).flatMap(Stack::current);
     Optional<ServiceRevision> applied =
-        state
-            .stackByName(Stack.nameIn(spec.labels()))
-            .flatMap(Stack::current)
-            .map(latest -> latest.services().get(dependency.service()))
-            .flatMap(state::serviceRevision);
+        latest.map(it -> it.services().get(dependency.service())).flatMap(state::serviceRevision);
+    boolean failed = latest.filter(it -> it.status().outcome().isFailure()).isPresent();
     return state
         .serviceByName(dependency.service())
         .filter(_ -> dependency.required())
@@ -256,6 +255,9 @@ final class DependencyInvariant implements Invariant {
             found.wasRolledBack()
                 || (found.update() != null && found.update().isRollback())
                 || applied.filter(it -> found.wasRolledBackFrom(it.number())).isPresent()
+                || applied
+                    .filter(it -> failed && found.mayHaveDroppedRolloutOf(it.number()))
+                    .isPresent()
                 || hasAppliedTemplate(state, found))
         .flatMap(found -> state.spec(found.id()))
         .flatMap(restored -> applied.filter(it -> !it.spec().hasSameTaskConfig(restored)))

@@ -18,6 +18,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.Amount;
@@ -270,8 +271,10 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
 
       commit(ServiceOperations.scale(WEB, 3));
-      if (world.random().withProbability(0.5)) {
-        commit(services.update(WEB, image(SpecGenerator.image(3))::apply));
+      // The largest number displaces the rollback from the service's history.
+      int directChanges = world.random().pick(List.of(0, 1, SpecChange.MAX_HISTORY));
+      for (int i = 0; i < directChanges; i++) {
+        commit(services.update(WEB, image(SpecGenerator.image(3 + i % 2))::apply));
       }
       converge();
       assertThat(state().serviceByName(updated.name()).orElseThrow().update()).isNull();
