@@ -86,6 +86,7 @@ soak-endurance: ### Change all features for 90 minutes without faults, and check
 	@$(MAKE) chaos MINUTES=90 FAVOR=steady
 
 soak-package: require-root packages ### Run the deb on old processors, and install, upgrade, remove, and purge it in a container with systemd (PREVIOUS=DEB upgrades from that package)
+	@$(JDK) && testing/package/without-jlink
 	@testing/package/run target/release/*.deb $(PREVIOUS)
 
 soak-install: require-root packages ### Create, upgrade, reboot, and shrink a cluster over SSH, and run the tutorial on it
