@@ -370,6 +370,28 @@ class CliImageUpdateTest {
   }
 
   @Test
+  void rolledBackApplyHoldsANewDigestUntilTheNextApply() throws Exception {
+    apply("");
+    registry.push("registry.example/app:2", digest(9));
+    cli.manager().breakImage("registry.example/app:2@" + digest(9));
+    cli.write(
+        "compose.yml",
+        STACK
+            .formatted("")
+            .replace("app:1", "app:2")
+            .replace("update_config: {", "update_config: {failure_action: rollback, "));
+    cli.skep("apply", "-f", "compose.yml", "-s", "s", "--wait");
+    push(2);
+    check();
+
+    assertThat(digests()).containsExactly(digest(1), digest(9));
+    assertThat(cli.runOk("image", "outdated")).contains("last apply of service s_web");
+
+    apply("");
+    assertThat(digests()).containsOnly(digest(2));
+  }
+
+  @Test
   void digestWithoutAnImageForTheNodesIsNotTaken() throws Exception {
     apply("");
     registry.push(APP, digest(2), "linux/s390x");
