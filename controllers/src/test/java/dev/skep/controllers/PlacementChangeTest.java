@@ -140,6 +140,34 @@ class PlacementChangeTest {
   }
 
   @Test
+  void switchingToStopFirstStopsNoTaskUntilItsReplacementHasANode() {
+    runThreeTasksOnA(startFirst());
+    cluster.updateService("web", TYPO);
+    run(1);
+    cluster.updateService("web", stopFirst());
+    run(1);
+    assertThat(minRunning).isEqualTo(3);
+
+    setZone("b", "bb");
+    run(1);
+    assertThat(runningNodes()).containsExactly("b", "b", "b");
+  }
+
+  @Test
+  void switchingToStopFirstFreesThePortThatAReplacementNeeds() {
+    cluster
+        .service("web", 1, ZONE_A, startFirst(), SpecModifier.hostPort(80))
+        .tasks("web", "1 running@a")
+        .updateService("web", SpecModifier.image("web:2"));
+    run(1);
+    assertThat(cluster.tasks("web")).containsExactly("1 running@a", "1 pending");
+
+    cluster.updateService("web", stopFirst());
+    run(1);
+    assertThat(cluster.tasks("web")).containsExactly("1 shutdown@a -> shutdown", "1 running@a");
+  }
+
+  @Test
   void constraintChangeKeepsTasksOnMatchingNodes() {
     cluster.service("web", 2).tasks("web", "1 running@a", "2 running@b");
     cluster.updateService("web", ZONE_B);

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -115,10 +116,13 @@ record Rollout(
   /**
    * Returns the desired tasks that have been superseded in their slot. These are old tasks whose
    * replacement is running, and new tasks whose update was reverted while the old task was still
-   * healthy.
+   * healthy. If the order has changed to {@code stop-first}, an old task need not wait for its
+   * replacement to run.
+   *
+   * @param lacksNode whether no node can take a new task, even after the outdated ones have stopped
    */
-  List<PlacedTask> supersededTasks() {
-    return slots.stream().flatMap(this::supersededTasks).toList();
+  List<PlacedTask> supersededTasks(Predicate<Task> lacksNode) {
+    return slots.stream().flatMap(slot -> supersededTasks(slot, lacksNode)).toList();
   }
 
   /** Returns whether any slot has both an old and a new desired task. */
@@ -126,7 +130,7 @@ record Rollout(
     return slots.stream().anyMatch(slot -> slot.desiredTasks().size() > 1);
   }
 
-  private Stream<PlacedTask> supersededTasks(Slot slot) {
+  private Stream<PlacedTask> supersededTasks(Slot slot, Predicate<Task> lacksNode) {
     List<PlacedTask> desiredTasks = slot.desiredTasks();
     if (desiredTasks.size() < 2 || slot.isMoving()) {
       return Stream.empty();
@@ -137,10 +141,15 @@ record Rollout(
     if (!isCurrent && healthy.isPresent()) {
       return desiredTasks.stream().filter(placed -> !placed.equals(healthy.get()));
     }
+    // Unlike an update, an eviction also stops a task whose replacement has no node.
+    boolean isEviction =
+        attempts().equivalentRevisions().contains(desiredTasks.getFirst().task().revision());
+    boolean stopsFirst =
+        isCurrent
+            && policy.order() == Order.STOP_FIRST
+            && (isEviction || !lacksNode.test(newest.task()));
     // Keep the old task while the new one is being restarted, because the replacement relies on it.
-    boolean stopAllOlder =
-        !slot.isRestarting()
-            && (slot.isRunning() || (isCurrent && policy.order() == Order.STOP_FIRST));
+    boolean stopAllOlder = !slot.isRestarting() && (slot.isRunning() || stopsFirst);
     return desiredTasks.stream()
         .filter(placed -> !placed.equals(newest) && (stopAllOlder || placed.needsReplacement()));
   }

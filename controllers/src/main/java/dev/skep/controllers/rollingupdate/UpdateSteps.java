@@ -305,11 +305,20 @@ final class UpdateSteps {
   }
 
   private void shutDownSuperseded(Rollout rollout) {
-    for (PlacedTask placed : rollout.supersededTasks()) {
+    for (PlacedTask placed : rollout.supersededTasks(this::awaitsNode)) {
       if (budget.tryStop(List.of(placed))) {
         shutDown(List.of(placed));
       }
     }
+  }
+
+  /** Returns whether no node can take a new task. If so, the plan checks again later. */
+  private boolean awaitsNode(Task task) {
+    boolean waits = task.node() == null && placement.whyUnschedulable(task).isPresent();
+    if (waits) {
+      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
+    }
+    return waits;
   }
 
   private void shutDown(List<PlacedTask> tasks) {
