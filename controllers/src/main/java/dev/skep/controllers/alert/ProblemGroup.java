@@ -4,6 +4,7 @@ import dev.skep.api.model.AlertState.Cause;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.StackDependency;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView.Problem;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
           HealthReason.REQUESTS_FAILING,
           HealthReason.CRASH_LOOP,
           HealthReason.NOT_READY,
+          HealthReason.DEPENDENCY_FAILED,
           HealthReason.ROLLED_BACK,
           HealthReason.UPDATE_PAUSED);
 
@@ -143,6 +145,11 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
           index.stacks(owner).forEach(stack -> tags.add("stack/" + stack));
         });
     switch (problems.getFirst().health().knownReason()) {
+      case DEPENDENCY_FAILED ->
+          index.owner(cause.kind(), cause.id()).stream()
+              .flatMap(owner -> index.state().spec(owner.id()).stream())
+              .flatMap(StackDependency::of)
+              .forEach(dependency -> tags.add("stack/" + dependency.stack()));
       case DISK_FULL -> tags.add(HealthReason.DISK_PRESSURE.wireName());
       case PROXY_UNAVAILABLE, PROXY_DEGRADED, HOLDER_DEGRADED ->
           index

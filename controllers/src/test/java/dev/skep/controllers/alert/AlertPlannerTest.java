@@ -233,6 +233,23 @@ class AlertPlannerTest {
     assertThat(run(70)).containsExactly("RESOLVED JobFailed");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void waitingServicesShareAnAlertOnlyIfTheirStacksAreRelated(boolean related) {
+    cluster.service(
+        "shop",
+        1,
+        SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "shop")),
+        spec -> spec.withStackDependencies(related ? List.of("press") : List.of()));
+
+    assertThat(
+            run(
+                600,
+                service("blog", HealthReason.DEPENDENCY_FAILED),
+                service("shop", HealthReason.DEPENDENCY_FAILED)))
+        .hasSize(related ? 1 : 2);
+  }
+
   @Test
   void timeThatFailedRequestsHaveWaitedCountsTowardTheAlert() {
     RouteFailure hanging =
