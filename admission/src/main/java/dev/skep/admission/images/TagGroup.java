@@ -202,11 +202,12 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
 
   /**
    * Returns the command with which a service takes a digest now. The result is empty while a
-   * dependency has not rolled the digest out, because it may fail there.
+   * dependency has not rolled the digest out, because it may fail there, and while the command
+   * would be rejected.
    */
   public Optional<String> updateCommand(String service, String digest) {
     return Optional.of("skep image update " + service)
-        .filter(_ -> awaitDependencies(digest).isEmpty());
+        .filter(_ -> awaitDependencies(digest).isEmpty() && findRolledBackApply().isEmpty());
   }
 
   /** Returns the {@link #updateCommand} as the end of a message, or an empty string. */
@@ -258,7 +259,15 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
     } else if (services.stream().anyMatch(it -> it.hasPausedUpdate() && !isImageUpdate(it))) {
       return Optional.of("another change is paused");
     }
-    return stack.flatMap(Stack::current).stream()
+    return findRolledBackApply();
+  }
+
+  /**
+   * Returns why only an apply may change the group. A new digest would otherwise give the services
+   * that await a rolled-back one the rest of the failed release.
+   */
+  public Optional<String> findRolledBackApply() {
+    return stack().flatMap(Stack::current).stream()
         .flatMap(latest -> latest.services().keySet().stream().sorted())
         .flatMap(name -> state.serviceByName(name).stream())
         .filter(service -> StackHistory.isRolledBackFromFiles(state, service))

@@ -112,6 +112,12 @@ public final class ImageUpdateAdmission {
       throw Rejection.temporary(
           "the image of service %s has changed during the request; try again".formatted(reference));
     }
+    Optional<String> rolledBack = group.findRolledBackApply();
+    if (rolledBack.isPresent()) {
+      throw Rejection.failedPrecondition(
+          "cannot update the image of service %s, because %s; apply a fix, or run 'skep stack rollback %s' first"
+              .formatted(reference, rolledBack.get(), group.stack().orElseThrow().meta().name()));
+    }
     TransactionBuilder tx = new TransactionBuilder(request, Cause.IMAGE_UPDATE);
     update(
         tx,

@@ -385,7 +385,10 @@ class CliImageUpdateTest {
     check();
 
     assertThat(digests()).containsExactly(digest(1), digest(9));
-    assertThat(cli.runOk("image", "outdated")).contains("last apply of service s_web");
+    assertThat(cli.runOk("image", "outdated"))
+        .contains("last apply of service s_web")
+        .doesNotContain("skep image update");
+    assertThat(cli.skep("image", "update", "s_web").err()).contains("skep stack rollback s");
 
     apply("");
     assertThat(digests()).containsOnly(digest(2));
