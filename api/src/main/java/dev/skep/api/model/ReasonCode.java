@@ -701,7 +701,7 @@ public enum ReasonCode {
       "source, commit",
       "Git source {source} to apply commit {commit}"),
   DEPENDENCY_UPDATING(
-      "A service of a stack in `x-skep.depends_on` has an update that can still fail.",
+      "A dependency has an update that can still fail.",
       "service",
       "service {service} to finish its update[; {causes}]"),
   DEPENDENCY_NOT_STARTED(

@@ -40,7 +40,7 @@ final class RunPlanner {
 
   Plan plan(DueTimeCache dueTimes) {
     history.find(State.RUNNING).ifPresent(this::finishIfOver);
-    history.find(State.RUNNING).ifPresent(this::updateIfNeverAssigned);
+    history.find(State.RUNNING).ifPresent(this::updateIfNeverStarted);
     // Starting first frees the queue for a run that is due now.
     startQueuedRun();
     Optional<Instant> nextDue =
@@ -87,19 +87,17 @@ final class RunPlanner {
   }
 
   /**
-   * Gives the current spec to a run that has never had a node. Otherwise, a spec that no node can
-   * satisfy would block the job even after it was corrected.
+   * Gives the current spec to a run that has never had a node, or still waits for its dependencies.
+   * Otherwise, a spec that no node can satisfy would block the job even after it was corrected, and
+   * that of a failed release would run with the next one.
    */
-  private void updateIfNeverAssigned(Run run) {
+  private void updateIfNeverStarted(Run run) {
     Slot slot = slotOf(run);
     List<PlacedTask> tasks = slot.retainedTasks();
-    if (tasks.size() == 1
-        && tasks.getFirst().task().node() == null
-        && slot.isOutdated(view.attempts())) {
+    boolean neverAssigned = tasks.size() == 1 && tasks.getFirst().task().node() == null;
+    if ((neverAssigned || slot.awaitsFirstStart()) && slot.isOutdated(view.attempts())) {
       changes.remove(
-          List.of(slot),
-          EventReason.JOB_RUN_SUPERSEDED,
-          "the job changed before its task was assigned");
+          List.of(slot), EventReason.JOB_RUN_SUPERSEDED, "the job changed before its task started");
       // The new task waits, because the old one can be assigned before this plan is committed.
       Task newest = slot.tasks().getLast().task();
       changes.add(

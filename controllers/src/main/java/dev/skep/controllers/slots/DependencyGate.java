@@ -7,6 +7,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -120,10 +121,11 @@ public record DependencyGate(List<Unmet> unmet) {
     if (bypassesGate(service, revision) || hasStartedTask(slots, equivalentRevisions)) {
       return OPEN;
     }
+    ServiceSpec awaiting = awaitingSpec(state, service, revision, slots);
     Stream<Unmet> inStack =
         revision.spec().dependencies().stream()
             .flatMap(dependency ->
-                describeIfRolledBack(state, dependency, revision.spec())
+                describeIfRolledBack(state, dependency, awaiting)
                     .or(() -> describeIfUnmet(state, service, dependency))
                     .stream()
                     .map(reason -> new Unmet(dependency.service(), reason)));
@@ -133,6 +135,26 @@ public record DependencyGate(List<Unmet> unmet) {
             .filter(_ -> !ServiceRevision.Cause.isStackRollback(revision.cause()))
             .flatMap(dependency -> StackCondition.unmet(state, revision.spec(), dependency));
     return new DependencyGate(Stream.concat(inOtherStacks, inStack).distinct().toList());
+  }
+
+  /**
+   * Returns the spec whose wait a revision continues. A direct change keeps the rest of the applied
+   * spec, so it waits in its place, unless that spec has started or has been rolled back.
+   */
+  private static ServiceSpec awaitingSpec(
+      ClusterState state, Service service, ServiceRevision revision, List<Slot> slots) {
+    return StackHistory.of(state, revision.spec())
+        .latestApplied(service)
+        .filter(applied -> applied.number() < revision.number())
+        .filter(applied -> !service.wasRolledBackFrom(applied.number()))
+        .filter(applied ->
+            slots.stream()
+                .flatMap(slot -> slot.tasks().stream().map(PlacedTask::task))
+                .filter(DependencyGate::wasAllowedToStart)
+                .flatMap(task -> state.serviceRevision(task.revision()).stream())
+                .allMatch(started -> started.number() < applied.number()))
+        .orElse(revision)
+        .spec();
   }
 
   /**
@@ -157,7 +179,21 @@ public record DependencyGate(List<Unmet> unmet) {
             .flatMap(slot -> slot.desiredTasks().stream())
             .anyMatch(placed -> placed.task().status().awaitsReadiness())
         ? Optional.empty()
-        : DependencyCondition.describeIfUnmet(state, dependency, !unavailable.isEmpty());
+        : DependencyCondition.describeIfUnmet(state, dependency, !unavailable.isEmpty())
+            .or(() -> describeIfMonitored(state, dependency).filter(_ -> unavailable.isEmpty()));
+  }
+
+  /** A required dependency can meet its condition, and then be rolled back automatically. */
+  private static Optional<Reason> describeIfMonitored(ClusterState state, Dependency dependency) {
+    return state
+        .serviceByName(dependency.service())
+        .filter(_ -> dependency.required())
+        .filter(_ -> dependency.condition() != Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY)
+        .filter(
+            it -> it.update() != null && it.update().isInProgress() && !it.update().isRollback())
+        .flatMap(it -> state.spec(it.id()))
+        .filter(spec -> spec.update().onFailure() == FailureAction.ROLLBACK)
+        .map(_ -> ReasonCode.DEPENDENCY_UPDATING.of(dependency.service()));
   }
 
   /**

@@ -171,6 +171,12 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
     return desiredTasks().stream().anyMatch(placed -> placed.task().state() == TaskState.RUNNING);
   }
 
+  /** Returns whether the newest task is not allowed to start yet, and no earlier one has run. */
+  public boolean awaitsFirstStart() {
+    return newestDesired().filter(it -> it.task().desired() == TaskState.READY).isPresent()
+        && retainedTasks().stream().noneMatch(placed -> placed.task().wasAttempted());
+  }
+
   /** Returns whether any task has run with the revision of the newest retained task. */
   public boolean hasRunNewestRevision() {
     List<Task> retained = retainedTasks().stream().map(PlacedTask::task).toList();

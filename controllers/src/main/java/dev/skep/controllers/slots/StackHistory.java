@@ -51,13 +51,18 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
         || isOnlyInEarlierRevisions(state.spec(service.id()).orElseThrow());
   }
 
-  /** Only an apply is the fix. A direct change may merely help to diagnose the failure. */
-  private boolean wasLatestApplyRolledBack(Service service) {
+  /** Returns the revision of a service that the latest revision of its stack requested. */
+  Optional<ServiceRevision> latestApplied(Service service) {
     return revisions.reversed().stream()
         .findFirst()
         .map(latest -> latest.services().get(service.meta().name()))
         .flatMap(state::serviceRevision)
-        .filter(applied -> applied.service().equals(service.id()))
+        .filter(applied -> applied.service().equals(service.id()));
+  }
+
+  /** Only an apply is the fix. A direct change may merely help to diagnose the failure. */
+  private boolean wasLatestApplyRolledBack(Service service) {
+    return latestApplied(service)
         .filter(applied -> !ServiceRevision.Cause.isImageUpdate(applied.cause()))
         .filter(applied ->
             // The stack keeps a failure for longer than the service keeps its changes.

@@ -37,9 +37,9 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
     DependencyGate gate = DependencyGate.of(state, service, current);
     // A run of a triggered job keeps the spec with which it started.
     if (slot.retainedTasks().isEmpty()
-        || (!current.spec().isTriggeredJob()
-            && gate.isOpen()
-            && canUpdate(state, service, current, slot))) {
+        || (current.spec().isTriggeredJob()
+            ? slot.awaitsFirstStart()
+            : gate.isOpen() && canUpdate(state, service, current, slot))) {
       return new ReplacementSpec(current, gate);
     }
     Optional<ServiceRevision> newest =

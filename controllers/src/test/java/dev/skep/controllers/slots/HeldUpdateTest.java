@@ -13,6 +13,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -161,6 +162,49 @@ class HeldUpdateTest {
     recordApply(RolloutOutcome.PROGRESSING);
     assertThat(gate()).doesNotContain("rolled back");
     assertThat(isDbRolledBackFromFiles()).isFalse();
+  }
+
+  @Test
+  void directChangeOfTheDependentKeepsWaiting() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    updateBoth();
+    failDb();
+
+    fixture.updateService("web", SpecModifier.image("web:2-debug"));
+    assertThat(gate()).contains("rolled back");
+
+    recordApply(RolloutOutcome.PROGRESSING);
+    assertThat(gate()).isEmpty();
+  }
+
+  @Test
+  void directChangeDoesNotWaitIfTheAppliedSpecHasStarted() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    updateBoth();
+    fixture.tasks("web", "1 running@a");
+    failDb();
+
+    fixture.updateService("web", SpecModifier.image("web:2-debug"));
+
+    assertThat(gate()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(FailureAction.class)
+  void dependentWaitsWhileItsDependencyCanBeRolledBack(FailureAction action) {
+    deploy(Condition.SERVICE_STARTED, RolloutOutcome.CONVERGED);
+    fixture.updateService("db", SpecModifier.onFailure(action, 0));
+    updateBoth();
+    UpdateStatus updating =
+        UpdateStatus.updating(fixture.service("db").revision(), fixture.now(), 1);
+    fixture.tasks("db", "1 running@a").apply(new Mutation.ReportUpdate(DB, updating));
+
+    assertThat(gate())
+        .isEqualTo(
+            action == FailureAction.ROLLBACK ? "waiting for service db to finish its update" : "");
+
+    fixture.apply(new Mutation.ReportUpdate(DB, updating.completed(fixture.now())));
+    assertThat(gate()).isEmpty();
   }
 
   @Test

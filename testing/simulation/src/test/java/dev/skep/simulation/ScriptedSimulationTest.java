@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** Scripts situations that {@link SimulationTest} rarely produces. */
@@ -42,6 +43,7 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
   private static final List<Consumer<Script>> SCRIPTS =
       List.of(
           Script::dependentWaitsUntilAnApplyAcceptsARollback,
+          Script::dependentWaitsForTheMonitoringPeriod,
           Script::pausedUpdateStaysPausedWhenItIsScaled,
           Script::rolledBackUpdateIsAttemptedAgain,
           Script::abandonedReplacementIsReported,
@@ -275,12 +277,39 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       int directChanges = world.random().pick(List.of(0, 1, SpecChange.MAX_HISTORY));
       for (int i = 0; i < directChanges; i++) {
         commit(services.update(WEB, image(SpecGenerator.image(3 + i % 2))::apply));
+        converge();
       }
       converge();
       assertThat(state().serviceByName(updated.name()).orElseThrow().update()).isNull();
 
       commit(apply(web(rollsBack), updated));
       converge();
+    }
+
+    void dependentWaitsForTheMonitoringPeriod() {
+      SpecModifier rollsBack = onFailure(FailureAction.ROLLBACK, 0);
+      SpecModifier next = image(SpecGenerator.image(2));
+      SpecModifier onWeb =
+          SpecModifier.dependsOn(
+              new Dependency(WEB, Dependency.Condition.SERVICE_HEALTHY, true, false));
+      deploy(web(rollsBack), spec("shop_worker", onWeb));
+      commit(apply(web(rollsBack, next), spec("shop_worker", onWeb, next)));
+      Predicate<Task> isUpdated = task -> task.revision().equals(service().revision());
+      await("the dependency is healthy", () -> running().stream().filter(isUpdated).count() == 2);
+      world.runFor(1_000);
+
+      Task failing =
+          running().stream()
+              .filter(isUpdated)
+              .max(Comparator.comparing(it -> it.meta().createdAt()))
+              .orElseThrow();
+      hostOf(failing).engine().kill(failing.id());
+      awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
+      commit(services.update("shop_worker", image(SpecGenerator.image(3))::apply));
+
+      converge();
+      Id worker = state().serviceByName("shop_worker").orElseThrow().id();
+      assertThat(state().tasksOfService(worker)).as("the dependent's tasks").hasSize(2);
     }
 
     /** A request can commit after a controller has planned, and before the plan commits. */

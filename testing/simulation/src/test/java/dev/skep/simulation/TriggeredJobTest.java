@@ -15,6 +15,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
@@ -23,6 +24,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
@@ -263,6 +265,27 @@ class TriggeredJobTest {
     advanceTo("11:10");
     finish(TaskState.COMPLETE);
     assertThat(states()).containsExactly(State.SUCCEEDED);
+  }
+
+  @Test
+  void runThatAwaitsADependencyUsesTheNextSpec() {
+    create(HOURLY, 0);
+    ServiceSpec spec = spec("job", HOURLY, 0);
+    Dependency onDb = new Dependency("db", Dependency.Condition.SERVICE_HEALTHY, true, false);
+    request((s, r) -> ServiceAdmission.create(s, r, Samples.spec("db", 1)));
+    ServiceSpec waiting = SpecModifier.dependsOn(onDb).apply(spec).withJob(HOURLY);
+    update(SpecModifier.image("job:2").apply(waiting));
+    advanceTo("11:00");
+    assertThat(state.tasksOfService(service().id()))
+        .singleElement()
+        .matches(it -> it.node() != null);
+
+    update(SpecModifier.image("job:3").apply(waiting));
+
+    assertThat(state.tasksOfService(service().id()).filter(Task::shouldRun))
+        .singleElement()
+        .matches(it -> it.revision().equals(service().revision()));
+    assertThat(states()).containsExactly(State.RUNNING);
   }
 
   @Test
