@@ -127,8 +127,8 @@ public final class ServiceWriter {
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
    * Scaling an autoscaled service also keeps the target, and so does a change that would otherwise
-   * roll back automatically to a spec whose update has failed or never started, or whose canary was
-   * never promoted.
+   * roll back automatically to a spec whose update has failed. A spec that still waits for its
+   * dependencies, or whose canary was never promoted, does not become the target.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
@@ -136,8 +136,8 @@ public final class ServiceWriter {
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
         || Canaries.stableRevision(state, service).isPresent()
-        || (spec.update().onFailure() == FailureAction.ROLLBACK
-            && (hasFailedUpdate(service) || hasWaitingUpdate(state, service)))
+        || hasWaitingUpdate(state, service)
+        || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
   }
 

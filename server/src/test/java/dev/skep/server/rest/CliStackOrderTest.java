@@ -97,6 +97,22 @@ class CliStackOrderTest {
   }
 
   @Test
+  void serviceRollbackSkipsASpecThatNeverStarted() throws IOException {
+    write("data", "db:1", "");
+    write("shop", "shop:1", "data/app");
+    assertThat(applyAll().code()).isZero();
+    write("data", InMemoryManager.BROKEN_IMAGE, "");
+    write("shop", "shop:2", "data/app");
+    assertThat(applyAll().code()).isEqualTo(3);
+    cli.runOk(
+        "service", "update", "-d", "--update-failure-action=pause", "--env-add=A=1", "shop_app");
+
+    cli.runOk("service", "rollback", "shop_app");
+
+    assertThat(runningImages("shop_app")).containsExactly("shop:1");
+  }
+
+  @Test
   void stackRollbackDoesNotWaitForAMissingDependency() throws IOException {
     write("data", "db:1", "");
     for (String image : List.of("shop:1", "shop:2")) {
