@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Installs skep from the apt repository on Debian 12 and 13, and upgrades three managers at the
  * same time, starting with the previous release.
  */
+@Tag("scenario")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AptRepositoryIT {
   private static final int MANAGERS = 3;
