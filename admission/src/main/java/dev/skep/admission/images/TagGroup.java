@@ -202,12 +202,11 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
 
   /**
    * Returns the command with which a service takes a digest now. The result is empty while a
-   * dependency has not rolled the digest out, because it may fail there, and while the command
-   * would be rejected.
+   * dependency has not rolled the digest out, because it may fail there.
    */
   public Optional<String> updateCommand(String service, String digest) {
     return Optional.of("skep image update " + service)
-        .filter(_ -> awaitDependencies(digest).isEmpty() && findRolledBackApply().isEmpty());
+        .filter(_ -> awaitDependencies(digest).isEmpty());
   }
 
   /** Returns the {@link #updateCommand} as the end of a message, or an empty string. */
@@ -262,10 +261,7 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
     return findRolledBackApply();
   }
 
-  /**
-   * Returns why only an apply may change the group. A new digest would otherwise give the services
-   * that await a rolled-back one the rest of the failed release.
-   */
+  /** Describes a rollback of the stack's last apply, which only another apply ends. */
   public Optional<String> findRolledBackApply() {
     return stack().flatMap(Stack::current).stream()
         .flatMap(latest -> latest.services().keySet().stream().sorted())

@@ -112,12 +112,6 @@ public final class ImageUpdateAdmission {
       throw Rejection.temporary(
           "the image of service %s has changed during the request; try again".formatted(reference));
     }
-    Optional<String> rolledBack = group.findRolledBackApply();
-    if (rolledBack.isPresent()) {
-      throw Rejection.failedPrecondition(
-          "cannot update the image of service %s, because %s; apply a fix, or run 'skep stack rollback %s' first"
-              .formatted(reference, rolledBack.get(), group.stack().orElseThrow().meta().name()));
-    }
     TransactionBuilder tx = new TransactionBuilder(request, Cause.IMAGE_UPDATE);
     update(
         tx,
@@ -134,7 +128,11 @@ public final class ImageUpdateAdmission {
     return tx.build();
   }
 
-  /** Updates the selected members in one revision of their stack, as an apply would. */
+  /**
+   * Updates the selected members in one revision of their stack, as an apply would. After a
+   * rolled-back apply it is a direct change, because a revision would release the waiting services
+   * with the rest of the failed release.
+   */
   private static void update(
       TransactionBuilder tx, TagGroup group, Predicate<Service> selected, String digest) {
     ClusterState state = group.state();
@@ -163,7 +161,7 @@ public final class ImageUpdateAdmission {
         tx.event(service, EventReason.IMAGE_UPDATED, FieldChange.describeAll(fields));
       }
     }
-    if (!revisions.isEmpty()) {
+    if (!revisions.isEmpty() && group.findRolledBackApply().isEmpty()) {
       history.ifPresent(writer -> writer.replaceServices(revisions));
     }
   }

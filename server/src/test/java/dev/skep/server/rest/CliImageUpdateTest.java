@@ -370,7 +370,7 @@ class CliImageUpdateTest {
   }
 
   @Test
-  void rolledBackApplyHoldsANewDigestUntilTheNextApply() throws Exception {
+  void rolledBackApplyHoldsANewDigestAndItsDependentsUntilTheNextApply() throws Exception {
     apply("");
     registry.push("registry.example/app:2", digest(9));
     cli.manager().breakImage("registry.example/app:2@" + digest(9));
@@ -378,17 +378,20 @@ class CliImageUpdateTest {
         "compose.yml",
         STACK
             .formatted("")
-            .replace("app:1", "app:2")
+            .replaceFirst("app:1", "app:2")
+            .replace("depends_on:", "user: app\n    depends_on:")
             .replace("update_config: {", "update_config: {failure_action: rollback, "));
     cli.skep("apply", "-f", "compose.yml", "-s", "s", "--wait");
     push(2);
     check();
+    assertThat(digests()).containsOnly(digest(1));
+    assertThat(cli.runOk("image", "outdated")).contains("last apply of service s_web");
 
-    assertThat(digests()).containsExactly(digest(1), digest(9));
-    assertThat(cli.runOk("image", "outdated"))
-        .contains("last apply of service s_web")
-        .doesNotContain("skep image update");
-    assertThat(cli.skep("image", "update", "s_web").err()).contains("skep stack rollback s");
+    CliResult forced = cli.skep("image", "update", "s_web");
+    assertThat(forced.code()).as("%s", forced).isNotZero();
+    assertThat(forced.out() + forced.err()).contains("apply the stack again");
+    assertThat(digests()).containsOnly(digest(2));
+    assertThat(cli.runOk("service", "ps", "s_worker", "-q").lines()).hasSize(1);
 
     apply("");
     assertThat(digests()).containsOnly(digest(2));
