@@ -434,6 +434,8 @@ class CliCanaryTest {
     report(GOOD);
 
     awaitTasks("web:2", "web:2");
+    assertThat(tasks("shop_job")).as("while the update can still fail").containsExactly("web:1");
+    report(GOOD);
     waitUntil(() -> assertThat(tasks("shop_job")).containsExactly("web:2"));
   }
 
