@@ -91,8 +91,8 @@ class InstallScriptTest {
   void rejectsUnsupportedHostBeforeAnyChange(String difference, String reason) throws Exception {
     Result result = install(difference);
 
+    assertThat(result.exitCode()).as("the exit code of %s", result).isOne();
     assertThat(result.output()).contains("nothing was changed", reason).doesNotContain("change:");
-    assertThat(result.exitCode()).isOne();
   }
 
   @Test
