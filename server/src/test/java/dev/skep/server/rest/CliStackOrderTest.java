@@ -50,6 +50,16 @@ class CliStackOrderTest {
     return cli.skep("apply", "-R", "-f", "all", "--prune", "--wait");
   }
 
+  private void applyReleaseThatTheDependencyRollsBack() throws IOException {
+    write("data", "db:1", "");
+    write("shop", "shop:1", "data/app");
+    assertThat(applyAll().code()).isZero();
+
+    write("data", InMemoryManager.BROKEN_IMAGE, "");
+    write("shop", "shop:2", "data/app");
+    assertThat(applyAll().code()).isEqualTo(3);
+  }
+
   private List<String> runningImages(String service) {
     ClusterState state = cli.manager().store().state();
     return state
@@ -76,13 +86,7 @@ class CliStackOrderTest {
 
   @Test
   void rolledBackDependencyHoldsTheUpdateUntilItIsFixed() throws IOException {
-    write("data", "db:1", "");
-    write("shop", "shop:1", "data/app");
-    assertThat(applyAll().code()).isZero();
-
-    write("data", InMemoryManager.BROKEN_IMAGE, "");
-    write("shop", "shop:2", "data/app");
-    assertThat(applyAll().code()).isEqualTo(3);
+    applyReleaseThatTheDependencyRollsBack();
     // Direct changes end the status of the rollback, but do not fix the dependency.
     cli.runOk("service", "scale", "data_app=2");
     cli.runOk("service", "update", "--force", "data_app");
@@ -98,12 +102,7 @@ class CliStackOrderTest {
 
   @Test
   void serviceRollbackSkipsASpecThatNeverStarted() throws IOException {
-    write("data", "db:1", "");
-    write("shop", "shop:1", "data/app");
-    assertThat(applyAll().code()).isZero();
-    write("data", InMemoryManager.BROKEN_IMAGE, "");
-    write("shop", "shop:2", "data/app");
-    assertThat(applyAll().code()).isEqualTo(3);
+    applyReleaseThatTheDependencyRollsBack();
     cli.runOk(
         "service", "update", "-d", "--update-failure-action=pause", "--env-add=A=1", "shop_app");
 
