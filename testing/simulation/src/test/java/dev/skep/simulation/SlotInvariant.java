@@ -220,10 +220,14 @@ final class SlotInvariant implements Invariant {
             .isPresent();
   }
 
-  /** An update can keep an older task running, whose replacement follows a newer, failed task. */
+  /**
+   * An update can keep an older task running, whose replacement follows a newer, failed task. The
+   * older task has not exited on its own if its node has stopped it.
+   */
   private static boolean replacesLiveTask(Task task, Commit commit) {
     return otherTasksInSlot(task, commit.before()).stream()
-        .filter(other -> other.shouldRun() && !other.state().isTerminal())
+        .filter(Task::shouldRun)
+        .filter(other -> !other.state().isTerminal() || other.state() == TaskState.SHUTDOWN)
         .anyMatch(other -> commit.after().task(other.id()).filter(Task::shouldRun).isEmpty());
   }
 
