@@ -238,7 +238,8 @@ public final class ServiceAdmission {
 
   /**
    * Reverts a service to its previous spec. As in Swarm, the current spec becomes the previous one,
-   * so a second rollback undoes the first.
+   * so a second rollback undoes the first, unless that spec {@linkplain ServiceWriter#isHeldBack is
+   * held back}.
    */
   public static AdmittedRequest rollback(ClusterState state, Request request, String reference) {
     Service service = ObjectLookup.service(state, reference);
@@ -268,6 +269,8 @@ public final class ServiceAdmission {
     tx.update(
         service,
         (replacesTasks ? service.startRollout(next) : service.updateInPlace(next))
+            .withPreviousRevision(
+                ServiceWriter.isHeldBack(state, service) ? null : service.revision())
             .withUpdate(status),
         replacesTasks && !previous.isTriggeredJob(),
         FieldDiff.changed(state, service, previous, null));

@@ -127,18 +127,25 @@ public final class ServiceWriter {
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
    * Scaling an autoscaled service also keeps the target, and so does a change that would otherwise
-   * roll back automatically to a spec whose update has failed. A spec that still waits for its
-   * dependencies, or whose canary was never promoted, does not become the target.
+   * roll back automatically to a spec whose update has failed. A {@linkplain #isHeldBack held} spec
+   * does not become the target.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
     ServiceSpec unforced = spec.withForceUpdateOf(current);
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
-        || Canaries.stableRevision(state, service).isPresent()
-        || hasWaitingUpdate(state, service)
+        || isHeldBack(state, service)
         || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
+  }
+
+  /**
+   * Returns whether the current spec still waits for its dependencies or for the promotion of its
+   * canary. A rollback waits for neither, so it must never return to such a spec.
+   */
+  static boolean isHeldBack(ClusterState state, Service service) {
+    return Canaries.stableRevision(state, service).isPresent() || hasWaitingUpdate(state, service);
   }
 
   private static boolean hasWaitingUpdate(ClusterState state, Service service) {

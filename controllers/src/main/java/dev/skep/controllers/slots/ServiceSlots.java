@@ -12,6 +12,7 @@ import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.value.SlotKey;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,7 @@ import java.util.stream.Collectors;
  * @param service the service, which might be marked for removal
  * @param spec the current spec
  * @param slots the slots that have tasks, sorted by key
+ * @param exhausted the slots without a desired task whose last restart policy gave up on them
  * @param nodes all nodes, sorted by ID, for a global service or global job; otherwise empty
  * @param attempts identifies the tasks that belong to the current rollout
  * @param gate the dependency gate for new tasks
@@ -46,6 +48,7 @@ public record ServiceSlots(
     Service service,
     ServiceSpec spec,
     List<Slot> slots,
+    Set<SlotKey> exhausted,
     List<Node> nodes,
     RolloutAttempts attempts,
     DependencyGate gate,
@@ -90,6 +93,10 @@ public record ServiceSlots(
         service,
         spec,
         slots,
+        slots.stream()
+            .filter(slot -> isExhausted(state, slot))
+            .map(Slot::key)
+            .collect(Collectors.toUnmodifiableSet()),
         global ? state.nodesById() : List.of(),
         attempts,
         gate,
@@ -102,6 +109,29 @@ public record ServiceSlots(
         state.waitReason(service.id()),
         state.revision().value(),
         TaskIds.of(state));
+  }
+
+  /**
+   * Returns whether a slot has ended with a task that terminated on its own, or with an interrupted
+   * one that its restart policy does not replace. A node's slot starts again after an interruption.
+   */
+  private static boolean isExhausted(ClusterState state, Slot slot) {
+    if (!slot.desiredTasks().isEmpty() || slot.retainedTasks().isEmpty()) {
+      return false;
+    }
+    List<Task> retained = slot.retainedTasks().stream().map(PlacedTask::task).toList();
+    Task last = retained.getLast();
+    if (RestartRule.terminatedOnItsOwn(last)) {
+      return true;
+    }
+    if (slot.key().isNode()) {
+      return false;
+    }
+    ServiceSpec spec = state.serviceRevision(last.revision()).orElseThrow().spec();
+    Set<Id> equivalent = RolloutAttempts.equivalentRevisions(state, last.service(), spec);
+    return !RestartRule.allows(
+        spec.restart(),
+        retained.stream().filter(task -> equivalent.contains(task.revision())).toList());
   }
 
   /**
@@ -165,8 +195,8 @@ public record ServiceSlots(
   }
 
   /**
-   * Returns the revision for a new task in a free slot. If the slot's last task terminated on its
-   * own, an earlier restart policy gave up on it, so that revision must not be tried again.
+   * Returns the revision for a new task in a free slot. A revision whose restart policy gave up on
+   * the slot must not be tried again.
    */
   Id revisionToFill(Slot slot) {
     return stableRevision
@@ -179,8 +209,8 @@ public record ServiceSlots(
         .orElse(service.revision());
   }
 
-  private static boolean gaveUp(Slot slot) {
-    return slot.current().map(PlacedTask::task).filter(RestartRule::terminatedOnItsOwn).isPresent();
+  private boolean gaveUp(Slot slot) {
+    return exhausted.contains(slot.key());
   }
 
   /** Returns the service that a change affects, either directly or through one of its slots. */
@@ -217,7 +247,7 @@ public record ServiceSlots(
       return false;
     }
     Task newest = retained.getLast();
-    if (stableRevision.isPresent() && RestartRule.terminatedOnItsOwn(newest)) {
+    if (stableRevision.isPresent() && gaveUp(slot)) {
       // The earlier restart policy gave up, and the new spec must wait for the canary.
       return true;
     }
@@ -240,6 +270,7 @@ public record ServiceSlots(
         service,
         spec,
         changed,
+        exhausted,
         nodes,
         attempts,
         gate,

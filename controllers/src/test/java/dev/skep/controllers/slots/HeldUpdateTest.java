@@ -30,11 +30,13 @@ import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.service.ReplicatedServiceController;
 import dev.skep.controllers.stack.StackRevisionController;
 import dev.skep.controllers.task.RestartController;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -290,6 +292,22 @@ class HeldUpdateTest {
     fixture.reconcile(new ReplicatedServiceController(), WEB);
     assertThat(fixture.tasks("web")).contains("1 pending");
     assertThat(fixture.newestTask("web", 1).revision()).isEqualTo(previous);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1 pending -> ready", "2, 1 pending"})
+  void interruptedSlotRecoversPreviousSpecOnlyWithAttemptsLeft(int maxAttempts, String expected) {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.FAILED);
+    fixture.updateService("web", SpecModifier.restartAttempts(maxAttempts, Duration.ZERO));
+    recordApply(RolloutOutcome.CONVERGED);
+    fixture.tasks("web", "1 shutdown@a -> shutdown", "1 shutdown@a -> shutdown");
+
+    fixture
+        .updateService("db", SpecModifier.image("db:2"))
+        .updateService("web", SpecModifier.restartAttempts(0, Duration.ZERO))
+        .reconcile(new ReplicatedServiceController(), WEB);
+
+    assertThat(fixture.tasks("web")).contains(expected);
   }
 
   @Test

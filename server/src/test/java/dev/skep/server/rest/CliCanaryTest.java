@@ -248,6 +248,7 @@ class CliCanaryTest {
     assertThat(AutoscalePlanner.servingTasks(state(), service().id())).hasSize(3);
     cli.runOk("service", "rollback", WEB);
 
+    assertThat(cli.skep("service", "rollback", WEB).err()).contains("no earlier configuration");
     awaitTasks("web:1", "web:1", "web:1");
   }
 

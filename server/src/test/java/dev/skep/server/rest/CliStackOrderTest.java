@@ -112,6 +112,16 @@ class CliStackOrderTest {
   }
 
   @Test
+  void secondServiceRollbackDoesNotStartASpecThatNeverStarted() throws IOException {
+    applyReleaseThatTheDependencyRollsBack();
+    cli.runOk("service", "rollback", "shop_app");
+
+    assertThat(cli.skep("service", "rollback", "shop_app").err())
+        .contains("no earlier configuration", "skep apply");
+    assertThat(runningImages("shop_app")).containsExactly("shop:1");
+  }
+
+  @Test
   void stackRollbackDoesNotWaitForAMissingDependency() throws IOException {
     write("data", "db:1", "");
     for (String image : List.of("shop:1", "shop:2")) {
