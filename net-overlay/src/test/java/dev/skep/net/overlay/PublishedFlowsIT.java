@@ -190,7 +190,8 @@ class PublishedFlowsIT {
   void formerHolderPassesThePublishedPortsOfAnIpv6AddressToItsRelays() throws Exception {
     NetworkNamespace router = nodes.outsider.namespace;
     String enable =
-        "cd /proc/sys/net/ipv6/conf; echo 0 | tee eth0/accept_dad all/disable_ipv6; ip address add dev eth0 nodad ";
+        "cd /proc/sys/net/ipv6/conf; echo 0 > eth0/accept_dad; echo 0 > all/disable_ipv6;"
+            + " ip address add dev eth0 nodad ";
     Lan.shell(router, enable + "fd99::9/64; ip route add fd98::100 via fd99::1");
     Lan.shell(nodes.one.namespace, enable + "fd99::1/64; ip route add default via fd99::9");
     hasHook = true;

@@ -54,6 +54,9 @@ final class FaultSettings {
   /** Whether a backup that has begun to save a volume must wait until this is false again. */
   boolean savesBlocked;
 
+  /** Additional time for each call of the cleanup of incomplete copies, in milliseconds. */
+  long cleanupDelay;
+
   /**
    * Maximum commit latency without faults. The resulting average of 10 ms matches the real store on
    * a slow disk.
@@ -93,5 +96,6 @@ final class FaultSettings {
     stopTime = 0;
     capturesFail = false;
     savesBlocked = false;
+    cleanupDelay = 0;
   }
 }

@@ -36,6 +36,7 @@ class ScriptedPlacementSimulationTest implements ScriptedSimulation<Script> {
         ScriptedPlacementSimulationTest::groupIsUpdatedOneServiceAtATime,
         ScriptedPlacementSimulationTest::tasksMoveOnlyWhenTheirRulesCanBeMet,
         ScriptedPlacementSimulationTest::replacementStartsInTheZoneOfItsPredecessor,
+        ScriptedPlacementSimulationTest::waitingTaskGetsAReleasedAddress,
         ScriptedPlacementSimulationTest::drainedMemberKeepsItsBudgetAndAddress,
         ScriptedPlacementSimulationTest::evictionWaitsForAnUnreadyMember,
         ScriptedPlacementSimulationTest::globalServiceReportsARuleThatNoNodeMeets);
@@ -141,6 +142,26 @@ class ScriptedPlacementSimulationTest implements ScriptedSimulation<Script> {
     script.converge();
 
     assertThat(script.running()).hasSize(2);
+  }
+
+  /** The address of a task without a node is free at once, so its network does not change. */
+  private static void waitingTaskGetsAReleasedAddress(Script script) {
+    SpecModifier attached = SpecModifier.networks("shop_net");
+    // The subnet also has 3 reserved addresses, 2 virtual IPs and one address for each node.
+    int addresses = 1 << (32 - script.state().settings().subnetSize());
+    int forTasks = addresses - 5 - script.state().nodesById().size();
+    SpecModifier nowhere = SpecModifier.constraints("node.hostname == none");
+    ServiceSpec idle = Script.spec("shop_idle", attached, nowhere, replicas(forTasks - 4));
+    ServiceSpec web = Script.web(attached, replicas(4), SpecModifier.parallelism(0));
+    script.commit(script.apply(idle, web));
+    script.converge();
+    script.slowDownStops();
+    script.commit(script.apply(idle, NEW_IMAGE.apply(web)));
+    script.await("a task lacks an address", () -> script.state().tasks().anyMatch(Task::isNew));
+
+    script.commit(ServiceOperations.scale("shop_idle", 0));
+
+    script.converge();
   }
 
   private static void drainedMemberKeepsItsBudgetAndAddress(Script script) {

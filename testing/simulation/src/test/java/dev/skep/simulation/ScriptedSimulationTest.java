@@ -306,6 +306,9 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       hostOf(failing).engine().kill(failing.id());
       awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
       commit(services.update("shop_worker", image(SpecGenerator.image(3))::apply));
+      converge();
+      commit(services.rollBack("shop_worker"));
+      commit(services.rollBack("shop_worker"));
 
       converge();
       Id worker = state().serviceByName("shop_worker").orElseThrow().id();
@@ -434,6 +437,10 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
 
     void converge() {
       Simulation.converge(world);
+    }
+
+    void slowDownStops() {
+      world.faultSettings().stopTime = 35_000;
     }
 
     private void slowDownCommits() {

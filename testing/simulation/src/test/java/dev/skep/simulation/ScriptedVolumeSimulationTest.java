@@ -16,6 +16,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeCopy;
@@ -58,7 +59,8 @@ class ScriptedVolumeSimulationTest
           Script::taskWaitsUntilTheLeaderHasRuledOutAFailback,
           Script::firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot,
           Script::retentionKeepsTheSnapshotsFromBeforeARestore,
-          Script::removedStandbyKeepsTheOnlyCopy);
+          Script::removedStandbyKeepsTheOnlyCopy,
+          Script::lateDeletionSparesTheCopyOfTheNextLeader);
 
   @Test
   void everyScriptPasses() {
@@ -127,12 +129,29 @@ class ScriptedVolumeSimulationTest
       addStandby();
       deletePrimary();
 
-      world.submit(
-          new ServiceOperations(world, world.generator())
-              .update(VOLUME, it -> it.withStandby(null)));
+      removeStandby();
       world.runFor(30_000);
 
       assertThat(binding().hasStandbyRounds()).as("the round is kept").isTrue();
+    }
+
+    void lateDeletionSparesTheCopyOfTheNextLeader() {
+      addStandby();
+      world.faultSettings().cleanupDelay = 60_000;
+      removeStandby();
+      await("the leader sends the deletion", () -> hasOccurred("move cleanup Delete"));
+      world.faultSettings().cleanupDelay = 0;
+      world.faultInjector().changeLeader();
+      await("the copy is deleted", () -> IncompleteCopies.all(cluster.state()).isEmpty());
+
+      addStandby();
+      world.runFor(60_000);
+    }
+
+    private void removeStandby() {
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(VOLUME, it -> it.withStandby(null)));
     }
 
     private void deletePrimary() {
@@ -282,6 +301,7 @@ class ScriptedVolumeSimulationTest
     }
 
     void saveIsRepeatedAfterATaskThatHasBeenDeleted() {
+      awaitWriter(SAVED_VOLUME);
       removeTasks(SAVED_VOLUME);
       world.submit(
           new ServiceOperations(world, world.generator())

@@ -33,6 +33,11 @@ final class SimCopyCleanup extends SimLeaderActivity {
     call(() -> inspect(abandoned), _ -> stepAfter(RETRY_DELAY));
   }
 
+  @Override
+  long stepTime() {
+    return super.stepTime() + world.faultSettings().cleanupDelay;
+  }
+
   private void inspect(Abandoned abandoned) {
     String name = abandoned.copy().name();
     Id target = abandoned.copy().node().id();
