@@ -424,6 +424,25 @@ class DisruptionBudgetTest {
     assertThat(released()).hasSize(3).allMatch(Task::isServing);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void groupIsUpdatedIfAMemberAwaitsTheMonitoringOfAnother(boolean unready) {
+    startGroup(BUDGET);
+    fixture.updateService("ma", SpecModifier.onFailure(FailureAction.ROLLBACK, 0), BUDGET);
+    fixture.updateService(
+        "mb",
+        SpecModifier.dependsOn(
+            new Dependency("ma", Dependency.Condition.SERVICE_HEALTHY, true, false)),
+        BUDGET);
+    if (unready) {
+      reportUnready(fixture.newestTask("mb", 1));
+    }
+    releaseGroup();
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
   @Test
   void unreadyMemberWaitsForAMigrationThatNamesItsGroup() {
     startGroup(BUDGET);
