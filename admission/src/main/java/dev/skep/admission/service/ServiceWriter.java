@@ -149,11 +149,10 @@ public final class ServiceWriter {
   }
 
   private static boolean hasWaitingUpdate(ClusterState state, Service service) {
-    return service.previousRevision() != null
-        && state
-            .serviceRevision(service.revision())
-            .filter(current -> !DependencyGate.of(state, service, current).isOpen())
-            .isPresent();
+    return state
+        .serviceRevision(service.revision())
+        .filter(current -> !DependencyGate.of(state, service, current).isOpen())
+        .isPresent();
   }
 
   /** A failed rollback does not count, because its previous spec has also failed. */

@@ -113,8 +113,7 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
   }
 
   /**
-   * Returns whether a service stays degraded until someone changes it or one of its dependencies. A
-   * Git source that has not applied the same commit yet may still fix a dependency.
+   * Returns whether a service stays degraded until someone changes it or one of its dependencies.
    */
   private boolean isFinal(Service degraded, Set<Id> visited) {
     HealthView view = health.ofTasks(degraded);
@@ -123,15 +122,13 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     }
     ClusterState state = health.state();
     ServiceRevision revision = state.serviceRevision(degraded.revision()).orElseThrow();
-    List<DependencyGate.Unmet> unmet = DependencyGate.of(state, degraded, revision).unmet();
-    return unmet.stream().noneMatch(it -> it.reason().is(ReasonCode.DEPENDENCY_SOURCE_BEHIND))
-        && unmet.stream()
-            .anyMatch(it ->
-                it.isRolledBack()
-                    || state
-                        .serviceByName(it.service())
-                        .filter(dependency -> isFinal(dependency, visited))
-                        .isPresent());
+    return DependencyGate.of(state, degraded, revision)
+        .awaitsFix(it ->
+            it.isRolledBack()
+                || state
+                    .serviceByName(it.service())
+                    .filter(dependency -> isFinal(dependency, visited))
+                    .isPresent());
   }
 
   private RolloutProgress endedBy(SpecChange later, boolean failedBefore) {

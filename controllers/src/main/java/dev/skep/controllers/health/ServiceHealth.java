@@ -284,6 +284,7 @@ final class ServiceHealth {
   /** Returns a message prefix that names the image of the outdated tasks, if there are any. */
   private String describeOutdated() {
     return outdated.stream()
+        .filter(task -> task.desired() != TaskState.READY)
         .findFirst()
         .flatMap(task -> state.serviceRevision(task.revision()))
         .map(old ->

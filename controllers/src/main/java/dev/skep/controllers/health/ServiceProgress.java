@@ -4,6 +4,7 @@ import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -16,6 +17,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.time.Duration;
@@ -257,7 +259,8 @@ public final class ServiceProgress {
       return ProgressView.UNSCHEDULABLE;
     } else if (finished >= total && portConflict(ReasonCode.PORT_UNAVAILABLE).isPresent()) {
       return ProgressView.PORT_UNAVAILABLE;
-    } else if (waitsFor(ReasonCode.GROUP_UPDATE_FAILED)) {
+    } else if (waitsFor(ReasonCode.GROUP_UPDATE_FAILED)
+        || (finished < total && awaitsRolledBackDependency())) {
       return ProgressView.STUCK;
     } else if (awaitsUpdate && unplacedCanary().isPresent()) {
       return ProgressView.UNSCHEDULABLE;
@@ -273,6 +276,14 @@ public final class ServiceProgress {
     return waitsFor(ReasonCode.DEPENDENCIES_UNMET)
         ? ProgressView.WAITING_FOR_DEPENDENCY
         : ProgressView.STARTING;
+  }
+
+  /** The stored wait reason can be older than a fix, so this evaluates the gate itself. */
+  private boolean awaitsRolledBackDependency() {
+    ServiceRevision revision = state.serviceRevision(service.revision()).orElseThrow();
+    return waitsFor(ReasonCode.DEPENDENCIES_UNMET)
+        && DependencyGate.of(state, service, revision)
+            .awaitsFix(DependencyGate.Unmet::isRolledBack);
   }
 
   private boolean hasCanary() {
@@ -323,7 +334,9 @@ public final class ServiceProgress {
       return "%s; %s (to continue anyway, run 'skep service update --ignore-budget %s')"
           .formatted(describeCount(), waitMessage(), service.meta().name());
     }
-    if (!spec.isJob() && stateOfTasks().equals(ProgressView.STUCK)) {
+    if (!spec.isJob()
+        && stateOfTasks().equals(ProgressView.STUCK)
+        && !awaitsRolledBackDependency()) {
       return "%s (retry with 'skep service update --force %s')"
           .formatted(describeTasks(), service.meta().name());
     }

@@ -59,6 +59,13 @@ record DependencyCondition(
     return of(state, dependency, target.get(), spec.get(), anyRevision).describeIfUnmet();
   }
 
+  /** Returns whether each slot of a dependency has a serving task with the current spec. */
+  static boolean servesCurrentSpec(ClusterState state, Dependency dependency) {
+    Dependency healthy =
+        new Dependency(dependency.service(), Condition.SERVICE_HEALTHY, true, false);
+    return describeIfUnmet(state, healthy, false).isEmpty();
+  }
+
   private static DependencyCondition of(
       ClusterState state,
       Dependency dependency,

@@ -15,6 +15,7 @@ import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -68,6 +69,15 @@ public record DependencyGate(List<Unmet> unmet) {
   /** Returns whether tasks are allowed to start. */
   public boolean isOpen() {
     return unmet.isEmpty();
+  }
+
+  /**
+   * Returns whether the gate stays closed until someone fixes a failed dependency. A Git source
+   * that has not applied the same commit yet may still do that.
+   */
+  public boolean awaitsFix(Predicate<Unmet> hasFailed) {
+    return unmet.stream().noneMatch(it -> it.reason().is(ReasonCode.DEPENDENCY_SOURCE_BEHIND))
+        && unmet.stream().anyMatch(hasFailed);
   }
 
   /** Returns the wait reason, or empty if the gate is open. */
@@ -161,10 +171,15 @@ public record DependencyGate(List<Unmet> unmet) {
    * The update of a dependency in the same disruption group waits for this service's unavailable
    * members, so they cannot wait for that update. The dependency's earlier tasks then count. A
    * member that runs but is not ready does not wait at all, because the dependency may need it to
-   * become ready. One-time work has no budget, so it is always awaited.
+   * become ready. One-time work has no budget, so it is always awaited, and so is an update whose
+   * new tasks all serve.
    */
   private static Optional<Reason> describeIfUnmet(
       ClusterState state, Service service, Dependency dependency) {
+    Optional<Reason> monitored = describeIfMonitored(state, dependency);
+    if (monitored.isPresent() && DependencyCondition.servesCurrentSpec(state, dependency)) {
+      return monitored;
+    }
     List<Slot> unavailable =
         DisruptionBudget.servicesSharing(state, service)
             .filter(other -> other.meta().name().equals(dependency.service()))
@@ -180,7 +195,7 @@ public record DependencyGate(List<Unmet> unmet) {
             .anyMatch(placed -> placed.task().status().awaitsReadiness())
         ? Optional.empty()
         : DependencyCondition.describeIfUnmet(state, dependency, !unavailable.isEmpty())
-            .or(() -> describeIfMonitored(state, dependency).filter(_ -> unavailable.isEmpty()));
+            .or(() -> monitored.filter(_ -> unavailable.isEmpty()));
   }
 
   /** A required dependency can meet its condition, and then be rolled back automatically. */

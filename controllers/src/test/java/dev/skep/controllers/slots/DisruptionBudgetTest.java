@@ -444,6 +444,29 @@ class DisruptionBudgetTest {
   }
 
   @Test
+  void crashedMemberKeepsItsSpecWhileItsDependencyIsOnlyMonitored() {
+    startGroup(BUDGET);
+    fixture.updateService(
+        "ma",
+        SpecModifier.update(it ->
+            new ServiceSpec.UpdatePolicy(
+                1, it.delay(), FailureAction.ROLLBACK, Duration.ofSeconds(140), 0, it.order())),
+        BUDGET);
+    Dependency onFirst = new Dependency("ma", Dependency.Condition.SERVICE_HEALTHY, true, false);
+    fixture.updateService("mb", SpecModifier.dependsOn(onFirst), BUDGET);
+    fixture.updateService("ma", RELEASE).updateService("mb", RELEASE);
+    run();
+
+    fixture.reportTask(fixture.newestTask("mb", 1), TaskState.FAILED);
+    run();
+
+    assertThat(serving()).isEqualTo(3);
+    assertThat(released()).as("during the monitoring period").hasSize(1);
+    run();
+    assertThat(released()).hasSize(2);
+  }
+
+  @Test
   void unreadyMemberWaitsForAMigrationThatNamesItsGroup() {
     startGroup(BUDGET);
     fixture.service("migrate", 1, BUDGET, SpecModifier.restart(RestartPolicy.Condition.NONE));

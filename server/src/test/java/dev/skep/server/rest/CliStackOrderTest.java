@@ -122,6 +122,31 @@ class CliStackOrderTest {
   }
 
   @Test
+  void firstSpecThatNeverStartedIsNotARollbackTarget() throws IOException {
+    cli.runOk("apply", "-f", write("shop", "shop:1", "data"));
+    cli.runOk("service", "scale", "-d", "shop_app=2");
+    await().until(() -> cli.runOk("service", "ps", "-q", "shop_app").lines().count() == 2);
+    cli.runOk("service", "update", "-d", "--env-add=A=1", "shop_app");
+    assertThat(cli.runOk("describe", "service", "shop_app")).doesNotContain("tasks still run");
+
+    assertThat(cli.skep("service", "rollback", "shop_app").err())
+        .contains("no earlier configuration");
+    assertThat(runningImages("shop_app")).isEmpty();
+  }
+
+  @Test
+  void waitEndsIfADependencyWasRolledBackEarlier() throws IOException {
+    applyReleaseThatTheDependencyRollsBack();
+
+    CliResult later = cli.skep("apply", "-f", write("shop", "shop:3", "data/app"), "--wait");
+
+    assertThat(later.code()).isEqualTo(3);
+    assertThat(later.err())
+        .contains("service shop_app cannot converge", "deploy a fixed version of stack data")
+        .doesNotContain("--force");
+  }
+
+  @Test
   void stackRollbackDoesNotWaitForAMissingDependency() throws IOException {
     write("data", "db:1", "");
     for (String image : List.of("shop:1", "shop:2")) {

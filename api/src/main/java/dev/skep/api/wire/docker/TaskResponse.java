@@ -12,7 +12,9 @@ import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.NetworkView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
@@ -58,13 +60,20 @@ public final class TaskResponse {
                 spec.map(value -> attachments(state, task, value, networks))
                     .orElse(Tree.of(List.of())));
     spec.filter(_ -> task.node() != null)
-        .map(value -> value.task().resources().reservations().generic())
+        .map(TaskResponse::assignedAmounts)
         .ifPresent(amounts ->
             json.putIfNotEmpty(
                 "GenericResources", NodeResponse.generic(amounts, task.namedResources())));
     jobIteration.ifPresent(
         number -> json.nested("JobIteration", true).putIfNotEmpty("Index", Tree.of(number)));
     return json.put("Volumes", Scalar.NULL_VALUE).build();
+  }
+
+  /** As in Swarm, a reservation of zero assigns nothing. */
+  private static Map<String, Long> assignedAmounts(ServiceSpec spec) {
+    Map<String, Long> amounts = new HashMap<>(spec.task().resources().reservations().generic());
+    amounts.values().removeIf(amount -> amount == 0);
+    return amounts;
   }
 
   private static Mapping emptyObject() {

@@ -78,8 +78,9 @@ public record ProgressView(
   public static final String PORT_UNAVAILABLE = "port-unavailable";
 
   /**
-   * The remaining slots have failed and have no replacement. A slot is also briefly in this state
-   * between a task's failure and the creation of its replacement.
+   * The remaining slots have failed and have no replacement, or await a dependency that was rolled
+   * back. A slot is also briefly in this state between a task's failure and the creation of its
+   * replacement.
    */
   public static final String STUCK = "stuck";
 
