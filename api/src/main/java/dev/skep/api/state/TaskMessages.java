@@ -15,6 +15,14 @@ public final class TaskMessages {
           "\\bnode [^ ,;:]+|\\d{4}-\\d\\d-\\d\\dT[\\d:.]+"
               + "|\\b(?=[a-z]*+\\d)[a-z0-9]{12,}\\b|\\b\\d[\\d.]*+ ?m?s\\b|\\d{5,}");
 
+  /**
+   * IP addresses, which differ between the tasks of a slot. They are not in {@link
+   * #VARIABLE_PARTS}, because all managers must combine events in the same way, whatever their
+   * version.
+   */
+  private static final Pattern ADDRESSES =
+      Pattern.compile("\\b\\d{1,3}(?:\\.\\d{1,3}){3}\\b|\\[\\p{XDigit}*+:[\\p{XDigit}:.]++]");
+
   private TaskMessages() {}
 
   /** Returns the part of a message that is the same in all repeats. Use it only for comparison. */
@@ -29,6 +37,6 @@ public final class TaskMessages {
   public static String signature(Task.Status status) {
     return status.cause() == Task.StatusCause.OUT_OF_MEMORY
         ? status.cause().name()
-        : normalize(status.error());
+        : normalize(ADDRESSES.matcher(status.error()).replaceAll(""));
   }
 }
