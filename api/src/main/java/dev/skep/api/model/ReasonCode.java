@@ -687,7 +687,7 @@ public enum ReasonCode {
   DEPENDENCY_ROLLED_BACK(
       "A dependency was rolled back from the spec that was applied together with this service.",
       "service",
-      "service {service}, whose update was rolled back; apply the stack again or roll it back"),
+      "service {service}, whose update was rolled back; apply a fixed or earlier version of that service, or run 'skep stack rollback'"),
   DEPENDENCY_STACK_MISSING(
       "A stack in `x-skep.depends_on` does not exist.",
       "stack",

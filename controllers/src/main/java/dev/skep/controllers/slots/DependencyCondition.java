@@ -1,6 +1,5 @@
 package dev.skep.controllers.slots;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -32,15 +31,14 @@ import org.jspecify.annotations.Nullable;
  * @param service the service that is depended on
  * @param slots the slots of that service to evaluate
  * @param requiredCount the number of slots that must meet the condition
- * @param equivalentRevisions the IDs of the revisions whose task template is equivalent to the
- *     current spec
+ * @param attempts identifies the tasks that count for the current spec
  */
 record DependencyCondition(
     Dependency dependency,
     Service service,
     List<Slot> slots,
     long requiredCount,
-    Set<Id> equivalentRevisions) {
+    RolloutAttempts attempts) {
 
   /**
    * Returns the reason why the condition is not met, or empty if it is met.
@@ -87,11 +85,16 @@ record DependencyCondition(
         requiredCount = expectedSlots.size();
       }
     }
-    Set<Id> equivalentRevisions =
+    RolloutAttempts attempts =
         anyRevision
-            ? state.revisionsOf(service.id()).map(ServiceRevision::id).collect(Collectors.toSet())
-            : RolloutAttempts.equivalentRevisions(state, service.id(), spec);
-    return new DependencyCondition(dependency, service, slots, requiredCount, equivalentRevisions);
+            ? new RolloutAttempts(
+                state
+                    .revisionsOf(service.id())
+                    .map(ServiceRevision::id)
+                    .collect(Collectors.toSet()),
+                0)
+            : RolloutAttempts.of(state, service, spec);
+    return new DependencyCondition(dependency, service, slots, requiredCount, attempts);
   }
 
   /** Returns the slots in which a global service has or will have a task. */
@@ -130,7 +133,7 @@ record DependencyCondition(
             .filter(slot -> !isMetBy(slot))
             .flatMap(slot -> abandonedTask(slot).stream())
             // An update replaces a task with an earlier spec, whatever the restart policy says.
-            .filter(task -> equivalentRevisions.contains(task.revision()) || !paused.isEmpty())
+            .filter(task -> hasCurrentSpec(task) || !paused.isEmpty())
             .toList();
     if (met >= requiredCount || (!dependency.required() && !abandonedTasks.isEmpty())) {
       return Optional.empty();
@@ -138,8 +141,7 @@ record DependencyCondition(
     List<Reason> causes =
         abandonedTasks.stream()
             // A run of an earlier spec that succeeded is not the cause.
-            .filter(task ->
-                equivalentRevisions.contains(task.revision()) || task.state() != TaskState.COMPLETE)
+            .filter(task -> hasCurrentSpec(task) || task.state() != TaskState.COMPLETE)
             .findFirst()
             .map(task -> List.of(notRestarted(task).causedBy(paused)))
             .orElse(paused);
@@ -147,24 +149,22 @@ record DependencyCondition(
   }
 
   private boolean isMetBy(Slot slot) {
-    return switch (dependency.condition()) {
-      case SERVICE_STARTED ->
-          slot.retainedTasks().stream()
-              .anyMatch(placed -> hasCurrentSpec(placed) && hasStarted(placed.task()));
-      // A task with a health check enters the running state only when it is healthy.
-      case SERVICE_HEALTHY ->
-          slot.desiredTasks().stream()
-              .anyMatch(placed ->
-                  hasCurrentSpec(placed) && placed.task().isServing() && !placed.isOnLostNode());
-      case SERVICE_COMPLETED_SUCCESSFULLY ->
-          slot.retainedTasks().stream()
-              .anyMatch(
-                  placed -> hasCurrentSpec(placed) && placed.task().state() == TaskState.COMPLETE);
-    };
+    return slot.retainedTasks().stream()
+        .filter(placed -> attempts.represents(placed.task(), slot))
+        .anyMatch(placed ->
+            switch (dependency.condition()) {
+              case SERVICE_STARTED -> hasStarted(placed.task());
+              // A task with a health check enters the running state only when it is healthy.
+              case SERVICE_HEALTHY ->
+                  slot.desiredTasks().contains(placed)
+                      && placed.task().isServing()
+                      && !placed.isOnLostNode();
+              case SERVICE_COMPLETED_SUCCESSFULLY -> placed.task().state() == TaskState.COMPLETE;
+            });
   }
 
-  private boolean hasCurrentSpec(PlacedTask placed) {
-    return equivalentRevisions.contains(placed.task().revision());
+  private boolean hasCurrentSpec(Task task) {
+    return attempts.equivalentRevisions().contains(task.revision());
   }
 
   /**

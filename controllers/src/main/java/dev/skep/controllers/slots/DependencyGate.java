@@ -1,6 +1,5 @@
 package dev.skep.controllers.slots;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -14,7 +13,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -107,7 +105,7 @@ public record DependencyGate(List<Unmet> unmet) {
             service,
             revision,
             Slot.all(state, service.id()),
-            RolloutAttempts.equivalentRevisions(state, service.id(), revision.spec()));
+            RolloutAttempts.of(state, service, revision));
   }
 
   /**
@@ -115,20 +113,19 @@ public record DependencyGate(List<Unmet> unmet) {
    * computed.
    *
    * @param slots all slots that have tasks
-   * @param equivalentRevisions the IDs of the revisions whose task template is equivalent to this
-   *     revision
+   * @param attempts identifies the tasks that count for this revision
    */
   public static DependencyGate of(
       ClusterState state,
       Service service,
       ServiceRevision revision,
       List<Slot> slots,
-      Set<Id> equivalentRevisions) {
+      RolloutAttempts attempts) {
     if (service.isOneOff()) {
       String name = service.meta().name();
       return new DependencyGate(List.of(new Unmet(name, ReasonCode.ONE_OFF_NOT_STARTED.of(name))));
     }
-    if (bypassesGate(service, revision) || hasStartedTask(slots, equivalentRevisions)) {
+    if (bypassesGate(service, revision) || hasStartedTask(slots, attempts)) {
       return OPEN;
     }
     ServiceSpec awaiting = awaitingSpec(state, service, revision, slots);
@@ -230,8 +227,7 @@ public record DependencyGate(List<Unmet> unmet) {
             .limitedTo(service)
             .hasConvergedWith(revision.spec())
         || hasStartedTask(
-            Slot.all(state, service.id()),
-            RolloutAttempts.equivalentRevisions(state, service.id(), revision.spec()));
+            Slot.all(state, service.id()), RolloutAttempts.of(state, service, revision));
   }
 
   private static boolean bypassesGate(Service service, ServiceRevision revision) {
@@ -253,12 +249,12 @@ public record DependencyGate(List<Unmet> unmet) {
    * Returns whether a task with this spec has already been allowed to start, in which case the
    * dependency gate stays open. A task is ignored if its slot has since run a different spec.
    */
-  private static boolean hasStartedTask(List<Slot> slots, Set<Id> equivalentRevisions) {
+  private static boolean hasStartedTask(List<Slot> slots, RolloutAttempts attempts) {
     return slots.stream()
         .anyMatch(slot ->
             slot.retainedTasks().reversed().stream()
                 .map(PlacedTask::task)
-                .takeWhile(task -> equivalentRevisions.contains(task.revision()))
+                .takeWhile(task -> attempts.represents(task, slot))
                 .anyMatch(DependencyGate::wasAllowedToStart));
   }
 

@@ -28,6 +28,13 @@ public record RolloutAttempts(Set<Id> equivalentRevisions, long since) {
     return new RolloutAttempts(equivalentRevisions(state, service.id(), spec), service.rollout());
   }
 
+  /** Returns the attempts for a revision. All tasks of an earlier revision count. */
+  static RolloutAttempts of(ClusterState state, Service service, ServiceRevision revision) {
+    return new RolloutAttempts(
+        equivalentRevisions(state, service.id(), revision.spec()),
+        revision.id().equals(service.revision()) ? service.rollout() : 0);
+  }
+
   /**
    * Returns the IDs of a service's revisions whose task template is equivalent to the given spec.
    */
@@ -43,5 +50,19 @@ public record RolloutAttempts(Set<Id> equivalentRevisions, long since) {
   public boolean includes(Task task) {
     return equivalentRevisions.contains(task.revision())
         && (task.abandonedInRevision() == 0 || task.abandonedInRevision() > since);
+  }
+
+  /**
+   * Returns whether a task shows how far its slot has come with this spec. That excludes the task
+   * of an earlier rollout if the slot has run another spec since, for example after a rollback.
+   */
+  boolean represents(Task task, Slot slot) {
+    return includes(task)
+        || (equivalentRevisions.contains(task.revision())
+            && slot.retainedTasks().stream()
+                .map(PlacedTask::task)
+                .filter(other -> !equivalentRevisions.contains(other.revision()))
+                .noneMatch(other ->
+                    other.shouldRun() || other.abandonedInRevision() > task.abandonedInRevision()));
   }
 }

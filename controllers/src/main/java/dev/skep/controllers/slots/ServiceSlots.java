@@ -87,8 +87,7 @@ public record ServiceSlots(
     List<Slot> slots = Slot.all(state, service.id());
     RolloutAttempts attempts = RolloutAttempts.of(state, service, spec);
     boolean global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
-    DependencyGate gate =
-        DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions());
+    DependencyGate gate = DependencyGate.of(state, service, revision, slots, attempts);
     return new ServiceSlots(
         service,
         spec,

@@ -7,6 +7,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The revisions of a service's stack, which show which specs belong together and which have run.
@@ -35,8 +36,22 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
     return latest.services().containsKey(restored.name())
         && contains(latest, dependent)
         && !hasConvergedWith(dependent)
+        && (awaitedRolledBackDigest(dependency, dependent)
+            || revisions.stream()
+                .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored)));
+  }
+
+  /**
+   * An apply keeps the restored digest of a followed tag by itself. That does not mean that the
+   * user accepts it for a spec that was applied together with the failed digest.
+   */
+  private boolean awaitedRolledBackDigest(Service dependency, ServiceSpec dependent) {
+    return state.spec(dependency.id()).orElseThrow().followsTag()
         && revisions.stream()
-            .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
+            .filter(applied -> contains(applied, dependent))
+            .flatMap(applied -> Stream.ofNullable(applied.services().get(dependency.meta().name())))
+            .flatMap(id -> state.serviceRevision(id).stream())
+            .anyMatch(it -> dependency.tagStatus().wasRolledBack(it.spec().image().digest()));
   }
 
   /** Returns whether a service is being rolled back, or has been and was not applied since. */

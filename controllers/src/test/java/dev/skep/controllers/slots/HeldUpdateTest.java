@@ -269,6 +269,39 @@ class HeldUpdateTest {
     }
   }
 
+  /** Leaves a task with the image {@code NAME:2}, beside which the earlier task kept running. */
+  private void attemptUpdate(String name, TaskState outcome) {
+    String previous = fixture.state().spec(Samples.id(name)).orElseThrow().image().toString();
+    fixture.updateService(name, SpecModifier.image(name + ":2")).tasks(name, "1 running@a");
+    Task attempt = fixture.newestTask(name, 1);
+    fixture
+        .reportTask(attempt, outcome)
+        .reconcile(new RestartController(), new SlotId(Samples.id(name), 1));
+    fixture.updateService(name, SpecModifier.image(previous));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SERVICE_STARTED, FAILED", "SERVICE_COMPLETED_SUCCESSFULLY, COMPLETE"})
+  void earlierAttemptOfADependencyDoesNotMeetTheCondition(Condition condition, TaskState outcome) {
+    deploy(condition, RolloutOutcome.CONVERGED);
+    attemptUpdate("db", outcome);
+
+    updateBoth();
+
+    assertThat(gate()).startsWith("waiting for service db");
+  }
+
+  @Test
+  void earlierAttemptOfTheServiceDoesNotKeepItsGateOpen() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    fixture.tasks("web", "1 running@a");
+    attemptUpdate("web", TaskState.FAILED);
+
+    updateBoth();
+
+    assertThat(gate()).startsWith("waiting for service db");
+  }
+
   @Test
   void slotWithoutTasksRecoversPreviousSpecAndAddedSlotWaits() {
     deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);

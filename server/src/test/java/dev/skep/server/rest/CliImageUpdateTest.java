@@ -369,6 +369,34 @@ class CliImageUpdateTest {
     assertThat(cli.runOk("image", "outdated")).contains("another change is paused");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void repeatedApplyDoesNotStartTheSpecThatAwaitedARolledBackDigest(boolean pin) throws Exception {
+    String stack =
+        STACK.formatted("").replace(APP + "\n    depends_on", "worker:%d\n    depends_on");
+    String[] apply = {"apply", "-f", "compose.yml", "-s", "s", "--wait"};
+    cli.write("compose.yml", stack.formatted(1));
+    cli.runOk(apply);
+    cli.manager().breakImage(APP + "@" + digest(2));
+    push(2);
+    cli.write("compose.yml", stack.formatted(2));
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(cli.skep(apply).code()).isEqualTo(3);
+      cli.skep("wait", "service", "s_web", "--timeout=1m");
+      assertThat(cli.runOk("service", "ps", "s_worker")).doesNotContain("worker:2");
+    }
+
+    if (pin) {
+      String pinned = stack.replace(APP, APP + "@" + digest(1));
+      cli.write("compose.yml", pinned.formatted(2).replaceAll(".*(pull_policy|x-skep).*\n", ""));
+    } else {
+      push(3);
+    }
+    cli.runOk(apply);
+    assertThat(cli.runOk("service", "ps", "s_worker")).contains("worker:2");
+  }
+
   @Test
   void rolledBackApplyHoldsANewDigestAndItsDependentsUntilTheNextApply() throws Exception {
     apply("");
@@ -389,7 +417,7 @@ class CliImageUpdateTest {
 
     CliResult forced = cli.skep("image", "update", "s_web");
     assertThat(forced.code()).as("%s", forced).isNotZero();
-    assertThat(forced.out() + forced.err()).contains("apply the stack again");
+    assertThat(forced.out() + forced.err()).contains("apply a fixed or earlier version");
     assertThat(digests()).containsOnly(digest(2));
     assertThat(cli.runOk("service", "ps", "s_worker", "-q").lines()).hasSize(1);
 

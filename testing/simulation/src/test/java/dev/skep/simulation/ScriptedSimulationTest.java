@@ -44,6 +44,7 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       List.of(
           Script::dependentWaitsUntilAnApplyAcceptsARollback,
           Script::dependentWaitsForTheMonitoringPeriod,
+          Script::dependentWaitsWhenAFailedUpdateIsAppliedAgain,
           Script::pausedUpdateStaysPausedWhenItIsScaled,
           Script::rolledBackUpdateIsAttemptedAgain,
           Script::abandonedReplacementIsReported,
@@ -313,6 +314,25 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       converge();
       Id worker = state().serviceByName("shop_worker").orElseThrow().id();
       assertThat(state().tasksOfService(worker)).as("the dependent's tasks").hasSize(2);
+    }
+
+    void dependentWaitsWhenAFailedUpdateIsAppliedAgain() {
+      SpecModifier rollsBack = onFailure(FailureAction.ROLLBACK, 0);
+      SpecModifier onWeb =
+          SpecModifier.dependsOn(
+              new Dependency(WEB, Dependency.Condition.SERVICE_STARTED, true, false));
+      ServiceSpec updated = spec("shop_worker", onWeb, image(SpecGenerator.image(2)));
+      deploy(web(replicas(1), rollsBack), spec("shop_worker", onWeb));
+
+      for (int attempt = 0; attempt < 2; attempt++) {
+        commit(apply(web(replicas(1), rollsBack, image(SpecGenerator.image(2))), updated));
+        Predicate<Task> isUpdated = task -> task.revision().equals(service().revision());
+        await("the dependency has started", () -> running().stream().anyMatch(isUpdated));
+        running().stream().filter(isUpdated).forEach(it -> hostOf(it).engine().kill(it.id()));
+        awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
+      }
+
+      assertThat(state().serviceByName(updated.name()).orElseThrow().update()).isNull();
     }
 
     /** A request can commit after a controller has planned, and before the plan commits. */
