@@ -54,7 +54,7 @@ public final class Dependents {
           after.current().stream()
               .flatMap(applied -> applied.services().keySet().stream().sorted())
               .flatMap(name -> state.serviceByName(name).stream())
-              .filter(new StackHistory(state, before.revisions())::isRestored)
+              .filter(new StackHistory(state, before.revisions())::mayHoldDependents)
               .flatMap(service -> state.allDependents(service).stream())
               .toList();
       case Change.Updated(GitSource before, GitSource after)

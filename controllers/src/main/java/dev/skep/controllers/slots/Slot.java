@@ -179,10 +179,15 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
 
   /** Returns whether any task has run with the revision of the newest retained task. */
   public boolean hasRunNewestRevision() {
-    List<Task> retained = retainedTasks().stream().map(PlacedTask::task).toList();
-    return retained.stream()
-        .filter(task -> task.revision().equals(retained.getLast().revision()))
-        .anyMatch(task -> task.status().runningSince() != null);
+    List<PlacedTask> retained = retainedTasks();
+    return !retained.isEmpty() && hasRun(retained.getLast().task().revision());
+  }
+
+  /** Returns whether a retained task has run with the given revision. */
+  public boolean hasRun(Id revision) {
+    return retainedTasks().stream()
+        .map(PlacedTask::task)
+        .anyMatch(task -> task.revision().equals(revision) && task.status().runningSince() != null);
   }
 
   /**

@@ -7,7 +7,6 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The revisions of a service's stack, which show which specs belong together and which have run.
@@ -23,12 +22,11 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
   }
 
   /**
-   * Returns whether a dependency was rolled back from the spec that the latest apply requested
-   * together with a new spec of its dependent. That new spec was never meant to run with the
-   * restored one.
+   * Returns whether a dependency was rolled back from the spec that was applied together with a new
+   * spec of its dependent. That new spec was never meant to run with the restored one.
    */
   boolean isRolledBackUnder(Service dependency, ServiceSpec dependent) {
-    if (!isRestored(dependency) || revisions.isEmpty()) {
+    if (!mayHoldDependents(dependency) || revisions.isEmpty()) {
       return false;
     }
     ServiceSpec restored = state.spec(dependency.id()).orElseThrow();
@@ -36,26 +34,38 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
     return latest.services().containsKey(restored.name())
         && contains(latest, dependent)
         && !hasConvergedWith(dependent)
-        && (awaitedRolledBackDigest(dependency, dependent)
-            || revisions.stream()
-                .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored)));
+        && (keepsEarlierDigest(dependency, dependent)
+            || (isRestored(dependency)
+                && revisions.stream()
+                    .noneMatch(
+                        applied -> contains(applied, dependent) && contains(applied, restored))));
+  }
+
+  /** Returns false if {@link #isRolledBackUnder} is false for every dependent of a service. */
+  boolean mayHoldDependents(Service service) {
+    return isRestored(service) || !service.tagStatus().rolledBack().isEmpty();
   }
 
   /**
-   * An apply keeps the restored digest of a followed tag by itself. That does not mean that the
-   * user accepts it for a spec that was applied together with the failed digest.
+   * Returns whether a spec was first applied together with a digest that its dependency has rolled
+   * back, and the dependency still has a digest from before that. An apply keeps that digest by
+   * itself, which does not mean that the user accepts it.
    */
-  private boolean awaitedRolledBackDigest(Service dependency, ServiceSpec dependent) {
-    return state.spec(dependency.id()).orElseThrow().followsTag()
-        && revisions.stream()
-            .filter(applied -> contains(applied, dependent))
-            .flatMap(applied -> Stream.ofNullable(applied.services().get(dependency.meta().name())))
-            .flatMap(id -> state.serviceRevision(id).stream())
-            .anyMatch(it -> dependency.tagStatus().wasRolledBack(it.spec().image().digest()));
+  private boolean keepsEarlierDigest(Service dependency, ServiceSpec dependent) {
+    ServiceSpec current = state.spec(dependency.id()).orElseThrow();
+    List<Stack.Revision> earlier =
+        revisions.stream().takeWhile(it -> !contains(it, dependent)).toList();
+    return current.followsTag()
+        && specIn(revisions.get(earlier.size()), current.name())
+            .filter(awaited -> dependency.tagStatus().wasRolledBack(awaited.image().digest()))
+            .isPresent()
+        && earlier.stream()
+            .flatMap(applied -> specIn(applied, current.name()).stream())
+            .anyMatch(spec -> spec.image().equals(current.image()));
   }
 
   /** Returns whether a service is being rolled back, or has been and was not applied since. */
-  boolean isRestored(Service service) {
+  private boolean isRestored(Service service) {
     return (service.update() != null && service.update().isRollback()) || hasGoneBack(service);
   }
 
@@ -141,10 +151,14 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
 
   /** Returns whether a stack revision has the task template of a spec, ignoring forced updates. */
   private boolean contains(Stack.Revision applied, ServiceSpec spec) {
-    return Optional.ofNullable(applied.services().get(spec.name()))
-        .flatMap(state::serviceRevision)
-        .map(ServiceRevision::spec)
+    return specIn(applied, spec.name())
         .filter(other -> other.withForceUpdateOf(spec).hasSameTaskConfig(spec))
         .isPresent();
+  }
+
+  private Optional<ServiceSpec> specIn(Stack.Revision applied, String service) {
+    return Optional.ofNullable(applied.services().get(service))
+        .flatMap(state::serviceRevision)
+        .map(ServiceRevision::spec);
   }
 }

@@ -42,13 +42,13 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
             : gate.isOpen() && canUpdate(state, service, current, slot))) {
       return new ReplacementSpec(current, gate);
     }
-    Optional<ServiceRevision> newest =
-        state.serviceRevision(slot.retainedTasks().getLast().task().revision());
+    // After the rollback of a start-first update, the newest task has the rejected spec.
+    Optional<ServiceRevision> last =
+        slot.current().flatMap(placed -> state.serviceRevision(placed.task().revision()));
     Optional<ReplacementSpec> fallback =
         current.spec().isJob()
-            ? newest.map(run -> new ReplacementSpec(run, DependencyGate.of(state, service, run)))
-            : newest
-                .filter(_ -> slot.hasRunNewestRevision() || hasFailedPull(service))
+            ? last.map(run -> new ReplacementSpec(run, DependencyGate.of(state, service, run)))
+            : last.filter(it -> slot.hasRun(it.id()) || hasFailedPull(service))
                 .map(lastRun -> new ReplacementSpec(lastRun, DependencyGate.OPEN));
     return fallback.orElseGet(() -> new ReplacementSpec(current, gate));
   }

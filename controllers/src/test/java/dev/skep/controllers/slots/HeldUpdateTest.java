@@ -276,7 +276,7 @@ class HeldUpdateTest {
     Task attempt = fixture.newestTask(name, 1);
     fixture
         .reportTask(attempt, outcome)
-        .reconcile(new RestartController(), new SlotId(Samples.id(name), 1));
+        .apply(new Mutation.SetDesiredState(attempt.id(), TaskState.SHUTDOWN));
     fixture.updateService(name, SpecModifier.image(previous));
   }
 
@@ -292,14 +292,21 @@ class HeldUpdateTest {
   }
 
   @Test
-  void earlierAttemptOfTheServiceDoesNotKeepItsGateOpen() {
+  void earlierAttemptOfTheServiceNeitherOpensItsGateNorReplacesACrashedTask() {
     deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
     fixture.tasks("web", "1 running@a");
+    Task running = fixture.newestTask("web", 1);
     attemptUpdate("web", TaskState.FAILED);
 
     updateBoth();
+    fixture
+        .reportTask(running, TaskState.FAILED)
+        .reconcile(new RestartController(), new SlotId(WEB, 1));
 
     assertThat(gate()).startsWith("waiting for service db");
+    assertThat(fixture.state().tasksOfService(WEB).filter(Task::shouldRun))
+        .extracting(Task::revision)
+        .containsExactly(running.revision());
   }
 
   @Test

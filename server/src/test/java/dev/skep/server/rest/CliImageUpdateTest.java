@@ -387,6 +387,10 @@ class CliImageUpdateTest {
       assertThat(cli.runOk("service", "ps", "s_worker")).doesNotContain("worker:2");
     }
 
+    stack = stack.replace("pull_policy:", "user: app\n    pull_policy:");
+    cli.write("compose.yml", stack.formatted(2));
+    assertThat(cli.skep(apply).code()).as("with another change of the dependency").isEqualTo(3);
+
     if (pin) {
       String pinned = stack.replace(APP, APP + "@" + digest(1));
       cli.write("compose.yml", pinned.formatted(2).replaceAll(".*(pull_policy|x-skep).*\n", ""));
