@@ -251,11 +251,14 @@ public record DependencyGate(List<Unmet> unmet) {
    */
   private static boolean hasStartedTask(List<Slot> slots, RolloutAttempts attempts) {
     return slots.stream()
-        .anyMatch(slot ->
-            slot.retainedTasks().reversed().stream()
-                .map(PlacedTask::task)
-                .takeWhile(task -> attempts.represents(task, slot))
-                .anyMatch(DependencyGate::wasAllowedToStart));
+        .anyMatch(slot -> {
+          List<Task> tasks =
+              slot.retainedTasks().reversed().stream().map(PlacedTask::task).toList();
+          return Stream.concat(
+                  tasks.stream().takeWhile(task -> attempts.represents(task, slot)),
+                  tasks.stream().filter(task -> attempts.hasLatestSpecOf(slot, task)))
+              .anyMatch(DependencyGate::wasAllowedToStart);
+        });
   }
 
   private static boolean wasAllowedToStart(Task task) {

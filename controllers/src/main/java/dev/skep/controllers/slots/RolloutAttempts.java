@@ -57,12 +57,21 @@ public record RolloutAttempts(Set<Id> equivalentRevisions, long since) {
    * of an earlier rollout if the slot has run another spec since, for example after a rollback.
    */
   boolean represents(Task task, Slot slot) {
-    return includes(task)
-        || (equivalentRevisions.contains(task.revision())
-            && slot.retainedTasks().stream()
-                .map(PlacedTask::task)
-                .filter(other -> !equivalentRevisions.contains(other.revision()))
-                .noneMatch(other ->
-                    other.shouldRun() || other.abandonedInRevision() > task.abandonedInRevision()));
+    return includes(task) || hasLatestSpecOf(slot, task);
+  }
+
+  /**
+   * Returns whether a task has this spec, and no task of its slot with another one has outlasted
+   * it. A task outlasts its newer replacement if a start-first update is rolled back.
+   */
+  boolean hasLatestSpecOf(Slot slot, Task task) {
+    return equivalentRevisions.contains(task.revision())
+        && slot.retainedTasks().stream()
+            .map(PlacedTask::task)
+            .filter(other -> !equivalentRevisions.contains(other.revision()))
+            .noneMatch(other ->
+                other.shouldRun()
+                    || (!task.shouldRun()
+                        && other.abandonedInRevision() > task.abandonedInRevision()));
   }
 }

@@ -38,7 +38,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
             || (isRestored(dependency)
                 && revisions.stream()
                     .noneMatch(
-                        applied -> contains(applied, dependent) && contains(applied, restored))));
+                        applied -> requests(applied, dependent) && contains(applied, restored))));
   }
 
   /** Returns false if {@link #isRolledBackUnder} is false for every dependent of a service. */
@@ -54,7 +54,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
   private boolean keepsEarlierDigest(Service dependency, ServiceSpec dependent) {
     ServiceSpec current = state.spec(dependency.id()).orElseThrow();
     List<Stack.Revision> earlier =
-        revisions.stream().takeWhile(it -> !contains(it, dependent)).toList();
+        revisions.stream().takeWhile(it -> !requests(it, dependent)).toList();
     return current.followsTag()
         && specIn(revisions.get(earlier.size()), current.name())
             .filter(awaited -> dependency.tagStatus().wasRolledBack(awaited.image().digest()))
@@ -154,6 +154,21 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
     return specIn(applied, spec.name())
         .filter(other -> other.withForceUpdateOf(spec).hasSameTaskConfig(spec))
         .isPresent();
+  }
+
+  /**
+   * Returns whether a stack revision contains a spec, unless it is an earlier, rolled-back attempt.
+   */
+  private boolean requests(Stack.Revision applied, ServiceSpec spec) {
+    return contains(applied, spec)
+        && Optional.ofNullable(applied.services().get(spec.name()))
+            .filter(_ -> applied.number() < revisions.getLast().number())
+            .flatMap(state::serviceRevision)
+            .flatMap(requested ->
+                state
+                    .service(requested.service())
+                    .filter(it -> it.wasRolledBackFrom(requested.number())))
+            .isEmpty();
   }
 
   private Optional<ServiceSpec> specIn(Stack.Revision applied, String service) {

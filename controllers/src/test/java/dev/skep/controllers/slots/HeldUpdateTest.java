@@ -307,6 +307,9 @@ class HeldUpdateTest {
     assertThat(fixture.state().tasksOfService(WEB).filter(Task::shouldRun))
         .extracting(Task::revision)
         .containsExactly(running.revision());
+    ServiceRevision restarted = fixture.state().serviceRevision(running.revision()).orElseThrow();
+    assertThat(DependencyGate.of(fixture.state(), fixture.service("web"), restarted).unmet())
+        .isEmpty();
   }
 
   @Test

@@ -135,6 +135,28 @@ class CliStackOrderTest {
   }
 
   @Test
+  void retriedSpecWaitsForTheDependencyWithWhichItIsRetried() throws IOException {
+    String stack =
+        """
+        services:
+          db: {image: "%s", deploy: &rollback {update_config: {monitor: 1s, failure_action: rollback}}}
+          app: {image: "%s", depends_on: [db], deploy: *rollback}
+        """;
+    String[] apply = {"apply", "-f", "compose.yml", "-s", "shop", "--wait"};
+    cli.write("compose.yml", stack.formatted("db:1", "shop:1"));
+    cli.runOk(apply);
+    cli.manager().breakImage("shop:2");
+    for (String db : List.of("db:1", InMemoryManager.BROKEN_IMAGE)) {
+      cli.write("compose.yml", stack.formatted(db, "shop:2"));
+      assertThat(cli.skep(apply).code()).isEqualTo(3);
+      cli.skep("wait", "stack", "shop", "--timeout=1m");
+    }
+
+    assertThat(cli.runOk("describe", "service", "shop_app"))
+        .contains("waiting for service shop_db, whose update was rolled back");
+  }
+
+  @Test
   void waitEndsIfADependencyWasRolledBackEarlier() throws IOException {
     applyReleaseThatTheDependencyRollsBack();
 
