@@ -269,7 +269,7 @@ class HeldUpdateTest {
     }
   }
 
-  /** Leaves a task with the image {@code NAME:2}, beside which the earlier task kept running. */
+  /** Leaves a task with the image {@code NAME:2}, while the earlier task keeps running. */
   private void attemptUpdate(String name, TaskState outcome) {
     String previous = fixture.state().spec(Samples.id(name)).orElseThrow().image().toString();
     fixture.updateService(name, SpecModifier.image(name + ":2")).tasks(name, "1 running@a");

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -202,13 +203,15 @@ final class DependencyInvariant implements Invariant {
   /**
    * Returns whether the service's dependencies are satisfied. Rollbacks do not wait for
    * dependencies.
+   *
+   * @param counts selects the tasks that can meet a condition
    */
   private static boolean dependenciesSatisfied(
-      ClusterState state, Service service, ServiceSpec spec) {
+      ClusterState state, Service service, ServiceSpec spec, Predicate<Task> counts) {
     @Nullable UpdateStatus update = service.update();
     boolean isRollback =
         update != null && update.isRollback() && update.revision().equals(service.revision());
-    return isRollback || spec.dependencies().stream().allMatch(d -> isMet(state, d));
+    return isRollback || spec.dependencies().stream().allMatch(d -> isMet(state, d, counts));
   }
 
   /**
@@ -216,13 +219,13 @@ final class DependencyInvariant implements Invariant {
    * for it.
    */
   private static boolean mayStart(ClusterState state, Service service, ServiceSpec spec) {
-    return dependenciesSatisfied(state, service, spec)
+    return dependenciesSatisfied(state, service, spec, _ -> true)
         || BudgetOracle.of(state, service.id())
             .filter(budget -> budget.countUnavailable(service, _ -> false) > 0)
             .filter(budget ->
                 spec.dependencies().stream()
                     .allMatch(dependency ->
-                        isMet(state, dependency)
+                        isMet(state, dependency, _ -> true)
                             || budget.services().stream()
                                 .anyMatch(it -> it.meta().name().equals(dependency.service()))))
             .isPresent();
@@ -237,9 +240,23 @@ final class DependencyInvariant implements Invariant {
         Stream.concat(Stream.of(service.id()), state.tasksOfService(service.id()).map(Task::id))
             .flatMap(id -> state.waitReason(id).stream())
             .anyMatch(reason -> reason.has(ReasonCode.DEPENDENCY_ROLLED_BACK));
-    return dependenciesSatisfied(state, service, spec)
+    return dependenciesSatisfied(state, service, spec, task -> !isEarlierAttempt(state, task))
         && !(reportsRollback
             && spec.dependencies().stream().anyMatch(d -> isRolledBack(state, spec, d)));
+  }
+
+  /**
+   * Returns whether a task ended before the current rollout, and its slot got another spec later.
+   */
+  private static boolean isEarlierAttempt(ClusterState state, Task task) {
+    ServiceSpec spec = state.serviceRevision(task.revision()).orElseThrow().spec();
+    long ended = task.abandonedInRevision();
+    return ended != 0
+        && ended <= state.service(task.service()).orElseThrow().rollout()
+        && state
+            .tasksInSlot(task.service(), task.slotKey())
+            .filter(other -> !hasSameTaskConfig(other, spec, state))
+            .anyMatch(other -> other.shouldRun() || other.abandonedInRevision() > ended);
   }
 
   private static boolean isRolledBack(ClusterState state, ServiceSpec spec, Dependency dependency) {
@@ -274,7 +291,7 @@ final class DependencyInvariant implements Invariant {
         .anyMatch(it -> it.spec().withForceUpdateOf(spec).hasSameTaskConfig(spec));
   }
 
-  private static boolean isMet(ClusterState state, Dependency dependency) {
+  private static boolean isMet(ClusterState state, Dependency dependency, Predicate<Task> counts) {
     Optional<Service> named = state.serviceByName(dependency.service());
     if (named.isEmpty()) {
       return !dependency.required();
@@ -294,7 +311,7 @@ final class DependencyInvariant implements Invariant {
         tasks.stream().filter(task -> hasSameTaskConfig(task, spec, state)).toList();
     Set<SlotKey> met =
         upToDate.stream()
-            .filter(task -> meetsCondition(task, dependency.condition()))
+            .filter(task -> counts.test(task) && meetsCondition(task, dependency.condition()))
             .map(Task::slotKey)
             .collect(Collectors.toSet());
     Set<SlotKey> pending =

@@ -144,7 +144,7 @@ class ScriptedPlacementSimulationTest implements ScriptedSimulation<Script> {
     assertThat(script.running()).hasSize(2);
   }
 
-  /** The address of a task without a node is free at once, so its network does not change. */
+  /** The address of a task without a node is free immediately, so its network does not change. */
   private static void waitingTaskGetsAReleasedAddress(Script script) {
     SpecModifier attached = SpecModifier.networks("shop_net");
     // The subnet also has 3 reserved addresses, 2 virtual IPs and one address for each node.
