@@ -6,6 +6,7 @@ import dev.skep.agent.images.ImageFetcher;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.ContainerRuntime.Observation;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.Download;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -177,6 +178,12 @@ final class TaskExecutor {
     ObservedContainer observed = runtime.observe(handle);
     reachability.recordSuccess();
     return observed;
+  }
+
+  Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
+    Observation observation = runtime.observeWithExitCause(handle);
+    reachability.recordSuccess();
+    return observation;
   }
 
   /**

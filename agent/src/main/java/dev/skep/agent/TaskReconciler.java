@@ -5,6 +5,7 @@ import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.lifecycle.HealthCheckRunner;
 import dev.skep.agent.lifecycle.TaskLifecycle;
 import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerRuntime.Observation;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.LifecycleStatus;
 import dev.skep.agent.task.ObservedContainer;
@@ -323,30 +324,30 @@ final class TaskReconciler {
 
   private void inspect() throws RuntimeFailure {
     record.beginInspection();
-    ObservedContainer found = taskExecutor.observe(record.handle());
-    if (stoppedWithEngine(found)) {
+    Observation found = observe();
+    if (found.stoppedWithEngine()) {
       record.markStoppedWithEngine();
     }
-    record.observed(startupProbe.apply(found));
+    record.observed(startupProbe.apply(found.container()));
     record.afterInspection(scheduler.now());
   }
 
-  /** Returns whether a restart of the engine explains the container's state. May block. */
-  boolean stoppedWithEngine(ObservedContainer found) throws RuntimeFailure {
-    return found instanceof ObservedContainer.Exited
-        && record.needsExitCause()
-        && taskExecutor.runtime().stoppedWithEngine(record.handle());
+  /** Returns the container's state, with the cause of an exit if that matters. May block. */
+  Observation observe() throws RuntimeFailure {
+    return record.needsExitCause()
+        ? taskExecutor.observeWithExitCause(record.handle())
+        : new Observation(taskExecutor.observe(record.handle()), false);
   }
 
   /**
    * Records the terminal status that follows from a container that is not running, without
    * reporting it. Call this method only before the first {@link #wake}.
    */
-  void recordTermination(ObservedContainer found, boolean stoppedWithEngine) {
-    if (stoppedWithEngine) {
+  void recordTermination(Observation found) {
+    if (found.stoppedWithEngine()) {
       record.markStoppedWithEngine();
     }
-    record.observed(found);
+    record.observed(found.container());
     record.updateLeaseStatus(updateLease(record.assigned()));
     if (TaskStateMachine.next(record.toContext("", ""), scheduler.now())
             instanceof TaskAction.Report(Task.Status status)

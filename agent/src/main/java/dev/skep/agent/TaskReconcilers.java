@@ -7,6 +7,7 @@ import dev.skep.agent.lifecycle.HealthCheckRunner;
 import dev.skep.agent.lifecycle.TaskLifecycle;
 import dev.skep.agent.proxy.ProxyTasks;
 import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ContainerRuntime.Observation;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer;
@@ -299,13 +300,11 @@ final class TaskReconcilers implements ProxyTasks {
   }
 
   private void checkCachedTask(TaskReconciler reconciler) throws RuntimeFailure {
-    ContainerHandle handle = reconciler.record().handle();
-    ObservedContainer found = taskExecutor.observe(handle);
-    boolean stoppedWithEngine = reconciler.stoppedWithEngine(found);
+    Observation found = reconciler.observe();
     // The lock keeps the reconcilers inactive, and is not held while the engine responds.
     synchronized (this) {
-      if (!hasDesiredState() && !(found instanceof ObservedContainer.Running)) {
-        reconciler.recordTermination(found, stoppedWithEngine);
+      if (!hasDesiredState() && !(found.container() instanceof ObservedContainer.Running)) {
+        reconciler.recordTermination(found);
       }
     }
   }

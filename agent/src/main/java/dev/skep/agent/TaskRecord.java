@@ -258,10 +258,11 @@ final class TaskRecord {
 
   /**
    * Returns whether the cause of the container's exit determines the task's outcome, and is
-   * unknown.
+   * unknown. An outdated cache can list a task that has run as only prepared.
    */
   synchronized boolean needsExitCause() {
-    return shouldRun() && signaledAt == null && !resuming && !rebooted && interruption.isEmpty();
+    boolean live = needsContainer() && !lastStatus.state().isTerminal();
+    return live && signaledAt == null && !resuming && !rebooted && interruption.isEmpty();
   }
 
   /** Records that the container stopped with its engine. */

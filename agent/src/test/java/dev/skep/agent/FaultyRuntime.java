@@ -158,8 +158,11 @@ public final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
-  public boolean stoppedWithEngine(ContainerHandle handle) {
-    return stoppedWithEngine.contains(handle.task());
+  public Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
+    ObservedContainer found = observe(handle);
+    return new Observation(
+        found,
+        found instanceof ObservedContainer.Exited && stoppedWithEngine.contains(handle.task()));
   }
 
   /** Sets the health check result of a running container. */

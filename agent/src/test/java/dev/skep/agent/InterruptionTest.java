@@ -79,6 +79,17 @@ class InterruptionTest {
         .startsWith("failed: task: interrupted by a restart of the Docker Engine");
   }
 
+  @Test
+  void engineRestartInterruptsTaskThatAnOutdatedAssignmentOnlyPrepares() {
+    node.agent.close();
+    node.runtime.restartEngine(WEB.id(), 0);
+    node.replaceAgent(AssignmentCache.none());
+
+    node.agent.assign(fullAssignment(WEB.withDesired(TaskState.READY)));
+
+    assertInterrupted(WEB);
+  }
+
   private List<Id> terminatedBeforeSession() {
     node.agent.checkCachedTasks();
     return node.agent.terminatedTasks().stream().map(TaskReport::task).toList();

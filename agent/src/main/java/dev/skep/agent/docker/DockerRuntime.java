@@ -360,7 +360,16 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
-  public boolean stoppedWithEngine(ContainerHandle handle) throws RuntimeFailure {
+  public Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
+    Optional<InspectContainerResponse> found = inspect(handle);
+    ObservedContainer container =
+        found.map(ContainerInspection::observed).orElseGet(ObservedContainer.Absent::new);
+    return new Observation(
+        container,
+        container instanceof ObservedContainer.Exited && stoppedWithEngine(found.orElseThrow()));
+  }
+
+  private boolean stoppedWithEngine(InspectContainerResponse exited) throws RuntimeFailure {
     // While Engine 20.10 stops its containers, it still serves the connections that are open.
     DockerEngine reconnected =
         new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
@@ -369,8 +378,7 @@ public final class DockerRuntime implements ContainerRuntime {
     } finally {
       reconnected.close();
     }
-    Optional<InspectContainerResponse> found = inspect(handle);
-    return found.isPresent() && EngineRestart.hasStopped(engine, found.get());
+    return EngineRestart.hasStopped(engine, exited);
   }
 
   @Override

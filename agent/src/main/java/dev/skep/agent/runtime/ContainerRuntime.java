@@ -58,16 +58,6 @@ public interface ContainerRuntime extends AutoCloseable {
    */
   String epoch();
 
-  /**
-   * Returns whether a container that has exited may have been stopped by its engine, because the
-   * engine has restarted since and does not keep containers running.
-   *
-   * @throws RuntimeFailure if the engine is unavailable, which includes that it is shutting down
-   */
-  default boolean stoppedWithEngine(ContainerHandle handle) throws RuntimeFailure {
-    return false;
-  }
-
   /** Lists all of this node's containers, including those of unknown tasks. */
   List<ContainerSummary> list() throws RuntimeFailure;
 
@@ -126,6 +116,24 @@ public interface ContainerRuntime extends AutoCloseable {
 
   /** Returns the current state of a task's container. */
   ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure;
+
+  /**
+   * The state of a container, and the cause of its exit.
+   *
+   * @param stoppedWithEngine whether the container has exited and may have been stopped by its
+   *     engine, because the engine has restarted since and does not keep containers running
+   */
+  record Observation(ObservedContainer container, boolean stoppedWithEngine) {}
+
+  /**
+   * Like {@link #observe}, but also determines the cause of an exit. Both must come from the same
+   * inspection, because a prune can remove an exited container at any time.
+   *
+   * @throws RuntimeFailure if the engine is unavailable, which includes that it is shutting down
+   */
+  default Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
+    return new Observation(observe(handle), false);
+  }
 
   /**
    * Creates the given cluster networks if they are missing. Previously created networks that are no

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ class InterruptedContainersIT {
       exitDuringEngineOutageCompletesTheTask();
     } else {
       engineRestartInterruptsTheTask();
+      pruneDoesNotHideTheEngineRestart();
     }
     exitWithoutAgentCompletesTheTask();
     rebootInterruptsTheTask();
@@ -173,6 +175,29 @@ class InterruptedContainersIT {
     startAgent(unobserved);
     awaitInterruption(unobserved, BY_ENGINE);
     assertThat(engine.inspect(unobserved, "{{.State.ExitCode}}")).isEqualTo("0");
+  }
+
+  /** Prunes the container just after the agent has seen its exit code. */
+  private void pruneDoesNotHideTheEngineRestart() throws IOException {
+    AssignedTask job = startJob();
+    node.close();
+    host.restartEngine();
+    AtomicBoolean inspected = new AtomicBoolean();
+    try (RecordingEngineProxy proxy = engine.startRecordingProxy()) {
+      proxy.beforeEachCall(call -> {
+        if (inspected.get() && call.equals("GET /_ping")) {
+          engine.docker("container", "prune", "--force");
+        }
+        inspected.compareAndSet(false, call.contains(job.name()));
+      });
+      node = engine.start(proxy);
+      node.agent.assign(fullAssignment(job.withStarted(true)));
+
+      awaitInterruption(job, BY_ENGINE);
+      assertThat(engine.exists(job.name())).isFalse();
+      node.close();
+    }
+    node = engine.start(cache);
   }
 
   private void exitWithoutAgentCompletesTheTask() throws IOException {
