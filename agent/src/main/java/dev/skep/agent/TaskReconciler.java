@@ -332,7 +332,7 @@ final class TaskReconciler {
     record.afterInspection(scheduler.now());
   }
 
-  /** Returns the container's state, with the cause of an exit if that matters. May block. */
+  /** Returns the container's state and, if needed, the cause of its exit. May block. */
   Observation observe() throws RuntimeFailure {
     return record.needsExitCause()
         ? taskExecutor.observeWithExitCause(record.handle())

@@ -258,7 +258,7 @@ final class TaskRecord {
 
   /**
    * Returns whether the cause of the container's exit determines the task's outcome, and is
-   * unknown. An outdated cache can list a task that has run as only prepared.
+   * unknown. This includes prepared tasks, because the cache can be outdated.
    */
   synchronized boolean needsExitCause() {
     boolean live = needsContainer() && !lastStatus.state().isTerminal();

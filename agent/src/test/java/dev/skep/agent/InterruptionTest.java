@@ -80,12 +80,15 @@ class InterruptionTest {
   }
 
   @Test
-  void engineRestartInterruptsTaskThatAnOutdatedAssignmentOnlyPrepares() {
+  void engineRestartInterruptsTaskWithOutdatedCache(@TempDir Path directory) {
+    AssignmentCache outdated = AssignmentCache.inFile(directory.resolve("outdated"));
+    node.replaceAgent(outdated);
+    node.agent.assign(fullAssignment(WEB.withDesired(TaskState.READY)));
     node.agent.close();
     node.runtime.restartEngine(WEB.id(), 0);
-    node.replaceAgent(AssignmentCache.none());
 
-    node.agent.assign(fullAssignment(WEB.withDesired(TaskState.READY)));
+    node.replaceAgent(outdated);
+    node.advance(RESTORE_DELAY);
 
     assertInterrupted(WEB);
   }

@@ -185,10 +185,11 @@ class InterruptedContainersIT {
     AtomicBoolean inspected = new AtomicBoolean();
     try (RecordingEngineProxy proxy = engine.startRecordingProxy()) {
       proxy.beforeEachCall(call -> {
-        if (inspected.get() && call.equals("GET /_ping")) {
+        boolean isInspection = call.contains(job.name());
+        if (inspected.get() && (isInspection || call.equals("GET /networks/bridge"))) {
           engine.docker("container", "prune", "--force");
         }
-        inspected.compareAndSet(false, call.contains(job.name()));
+        inspected.compareAndSet(false, isInspection);
       });
       node = engine.start(proxy);
       node.agent.assign(fullAssignment(job.withStarted(true)));
