@@ -6969,7 +6969,7 @@ components:
             - `unschedulable`: No node is suitable for a task, for an update that keeps the old tasks, or for a global service.
             - `rejected`: The Docker Engine rejected the configuration of the remaining tasks, which are retried.
             - `port-unavailable`: The tasks have started, but no node can open a published port.
-            - `stuck`: The remaining slots have failed and have no replacement. A slot is also briefly in this state between a task's failure and the creation of its replacement.
+            - `stuck`: The remaining slots have failed and have no replacement, or await a dependency that was rolled back. A slot is also briefly in this state between a task's failure and the creation of its replacement.
             - `failed`: The change has failed: its update was paused or abandoned, or most requests fail.
             - `rolled-back`: The change has failed, and was rolled back.
             - `superseded`: A later change or the removal of the service has replaced the change before it finished.

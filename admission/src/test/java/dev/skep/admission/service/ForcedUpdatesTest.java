@@ -100,10 +100,12 @@ class ForcedUpdatesTest {
    */
   @Test
   void restartDuringUpdateKeepsRollbackTarget() {
-    AdmissionFixture fixture = applied(DB, WEB);
+    // Without replicas, the dependency is met. A spec that waits is never the rollback target.
+    ServiceSpec db = SpecModifier.replicas(0).apply(DB);
+    AdmissionFixture fixture = applied(db, WEB);
     Id good = fixture.service("shop_web").revision();
     ServiceSpec broken = SpecModifier.image("web:2").apply(WEB);
-    fixture.apply(services(DB, broken));
+    fixture.apply(services(db, broken));
     Service web = fixture.service("shop_web");
     UpdateStatus update = UpdateStatus.updating(web.revision(), fixture.state().time(), 1);
     fixture.and(
@@ -111,7 +113,7 @@ class ForcedUpdatesTest {
             new Mutation.ReportUpdate(
                 web.id(), update.paused(ReasonCode.TASK_FAILED.of(Samples.id("task"), "")))));
 
-    fixture.apply(services(NEW_DB, broken));
+    fixture.apply(services(SpecModifier.image("db:2").apply(db), broken));
 
     assertThat(forceUpdateCount(fixture, "shop_web")).isEqualTo(1);
     assertThat(fixture.service("shop_web").previousRevision()).isEqualTo(good);
