@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.admission.images.TagGroup;
 import dev.skep.admission.images.TagObservation;
 import dev.skep.admission.stack.ImageUpdateAdmission;
+import dev.skep.api.model.GitSync;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.util.Futures;
@@ -570,6 +571,7 @@ class CliImageUpdateTest {
       release.accept(3);
       for (String source : List.of("c", "b")) {
         cli.skep("git", "sync", source, "--timeout=1s");
+        await().until(() -> lastApplied(source).commit().subject().equals("Release 3"));
         assertThat(outcome(source)).as(source).isEqualTo(RolloutOutcome.PROGRESSING);
       }
       cli.runOk("git", "sync", "a");
@@ -578,6 +580,10 @@ class CliImageUpdateTest {
   }
 
   private RolloutOutcome outcome(String source) {
+    return lastApplied(source).outcome();
+  }
+
+  private GitSync lastApplied(String source) {
     return cli.manager()
         .store()
         .state()
@@ -585,8 +591,7 @@ class CliImageUpdateTest {
         .filter(it -> it.meta().name().equals(source))
         .flatMap(it -> it.lastApplied().stream())
         .findFirst()
-        .orElseThrow()
-        .outcome();
+        .orElseThrow();
   }
 
   private LeaderTaskRunner runGitSync() {
