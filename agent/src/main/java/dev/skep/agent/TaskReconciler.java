@@ -325,10 +325,17 @@ final class TaskReconciler {
   private void inspect() throws RuntimeFailure {
     record.beginInspection();
     Observation found = observe();
+    recordObservation(found, startupProbe.apply(found.container()));
+  }
+
+  private void recordObservation(Observation found, ObservedContainer container) {
     if (found.stoppedWithEngine()) {
       record.markStoppedWithEngine();
     }
-    record.observed(startupProbe.apply(found.container()));
+    if (found.signaled()) {
+      record.onSignalEvent(scheduler.now());
+    }
+    record.observed(container);
     record.afterInspection(scheduler.now());
   }
 
@@ -336,7 +343,7 @@ final class TaskReconciler {
   Observation observe() throws RuntimeFailure {
     return record.needsExitCause()
         ? taskExecutor.observeWithExitCause(record.handle())
-        : new Observation(taskExecutor.observe(record.handle()), false);
+        : new Observation(taskExecutor.observe(record.handle()));
   }
 
   /**
@@ -344,10 +351,7 @@ final class TaskReconciler {
    * reporting it. Call this method only before the first {@link #wake}.
    */
   void recordTermination(Observation found) {
-    if (found.stoppedWithEngine()) {
-      record.markStoppedWithEngine();
-    }
-    record.observed(found.container());
+    recordObservation(found, found.container());
     record.updateLeaseStatus(updateLease(record.assigned()));
     if (TaskStateMachine.next(record.toContext("", ""), scheduler.now())
             instanceof TaskAction.Report(Task.Status status)

@@ -415,9 +415,9 @@ final class TaskReconcilers implements ProxyTasks {
     notifyReconciler(task, TaskReconciler::onContainerStarted);
   }
 
-  /** Handles a signal that was sent to a task's container. */
+  /** Records a signal that was sent to a task's container, even before the first assignment. */
   void onContainerSignaled(Id task) {
-    notifyReconciler(task, reconciler -> reconciler.record().onSignalEvent(scheduler.now()));
+    record(task).ifPresent(record -> record.onSignalEvent(scheduler.now()));
   }
 
   /** Handles a kill for lack of memory, and passes the task to the listener if it is assigned. */

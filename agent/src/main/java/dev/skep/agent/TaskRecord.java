@@ -13,7 +13,6 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -26,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskRecord {
   private static final String REBOOT = "a reboot of its host";
-
-  /** Time after the stop grace period during which an exit is still attributed to a signal. */
-  private static final Duration SIGNAL_MARGIN = Duration.ofSeconds(5);
 
   private @Nullable AssignedTask assigned;
 
@@ -300,7 +296,7 @@ final class TaskRecord {
         && needsExitCause()
         && observed instanceof ObservedContainer.Exited exited
         && exited.exitCode() == 0
-        && now.isBefore(externalSignalAt.plus(handle.stopGracePeriod()).plus(SIGNAL_MARGIN))
+        && now.isBefore(externalSignalAt.plus(handle.signalWindow()))
         && (assigned.oneTime()
             || assigned.spec().restart().condition() != RestartPolicy.Condition.ANY)) {
       interruption = "a stop request to the Docker Engine";

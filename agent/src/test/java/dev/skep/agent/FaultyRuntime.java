@@ -71,6 +71,7 @@ public final class FaultyRuntime implements ContainerRuntime {
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private volatile Map<Id, String> delayed = Map.of();
   private final Set<Id> paused = ConcurrentHashMap.newKeySet();
+  private final Set<Id> signaled = ConcurrentHashMap.newKeySet();
   private final Set<Id> stoppedWithEngine = ConcurrentHashMap.newKeySet();
   private int boots;
   private volatile boolean unavailable;
@@ -144,7 +145,13 @@ public final class FaultyRuntime implements ContainerRuntime {
   /** Simulates {@code docker stop} on a container that exits with code 0. */
   void stopExternally(Id task) {
     watchers.forEach(watcher -> watcher.onSignaled(task));
+    signaled.add(task);
     exit(task, 0);
+  }
+
+  /** Simulates that later events have replaced the signals in the engine's memory. */
+  void forgetSignals() {
+    signaled.clear();
   }
 
   /** Pauses or unpauses a running container. */
@@ -160,9 +167,10 @@ public final class FaultyRuntime implements ContainerRuntime {
   @Override
   public Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
     ObservedContainer found = observe(handle);
-    return new Observation(
-        found,
-        found instanceof ObservedContainer.Exited && stoppedWithEngine.contains(handle.task()));
+    Id task = handle.task();
+    return found instanceof ObservedContainer.Exited
+        ? new Observation(found, stoppedWithEngine.contains(task), signaled.contains(task))
+        : new Observation(found);
   }
 
   /** Sets the health check result of a running container. */
@@ -353,6 +361,7 @@ public final class FaultyRuntime implements ContainerRuntime {
     tasks.put(task.id(), task);
     exitCodes.remove(task.id());
     stoppedWithEngine.remove(task.id());
+    signaled.remove(task.id());
     healthResults.put(task.id(), behavior.healthCheck() ? Health.STARTING : Health.NONE);
     return delegate.create(task, payloads);
   }

@@ -10,6 +10,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task.StatusCause;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.TaskReport;
@@ -155,6 +156,32 @@ class InterruptionTest {
         .isEqualTo(
             "failed: task: interrupted by a stop request to the Docker Engine" + UNKNOWN_OUTCOME);
     assertThat(node.state(WEB)).as("restarted in any case, as in Swarm").isEqualTo("complete");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void stopDuringARestartOfTheAgentIsNoCompletion(boolean agentHasStarted) {
+    RestartPolicy onFailure =
+        new RestartPolicy(RestartPolicy.Condition.ON_FAILURE, Duration.ZERO, 0, Duration.ZERO);
+    AssignedTask worker = task(5).withSpec(WEB.spec().withRestart(onFailure));
+    node.agent.assign(fullAssignment(worker, JOB));
+    node.agent.close();
+    if (agentHasStarted) {
+      node.replaceAgent(cache);
+    }
+
+    node.runtime.stopExternally(worker.id());
+    node.runtime.stopExternally(JOB.id());
+    if (agentHasStarted) {
+      node.runtime.forgetSignals();
+    } else {
+      node.replaceAgent(cache);
+    }
+
+    assertThat(terminatedBeforeSession()).containsExactly(worker.id());
+    node.agent.assign(fullAssignment(worker, JOB));
+    assertInterrupted(worker);
+    assertThat(node.state(JOB)).contains("interrupted by a stop request");
   }
 
   @Test

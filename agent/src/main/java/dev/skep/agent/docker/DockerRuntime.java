@@ -364,21 +364,14 @@ public final class DockerRuntime implements ContainerRuntime {
     Optional<InspectContainerResponse> found = inspect(handle);
     ObservedContainer container =
         found.map(ContainerInspection::observed).orElseGet(ObservedContainer.Absent::new);
+    if (!(container instanceof ObservedContainer.Exited exited)) {
+      return new Observation(container);
+    }
     return new Observation(
         container,
-        container instanceof ObservedContainer.Exited && stoppedWithEngine(found.orElseThrow()));
-  }
-
-  private boolean stoppedWithEngine(InspectContainerResponse exited) throws RuntimeFailure {
-    // While Engine 20.10 stops its containers, it still serves the connections that are open.
-    DockerEngine reconnected =
-        new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
-    try {
-      reconnected.ping();
-    } finally {
-      reconnected.close();
-    }
-    return EngineRestart.hasStopped(engine, exited);
+        EngineRestart.hasStopped(engine, settings.engine(), found.orElseThrow()),
+        exited.exitCode() == 0
+            && EngineEvents.wasSignaled(engine, found.orElseThrow(), handle.signalWindow()));
   }
 
   @Override

@@ -27,9 +27,20 @@ final class EngineRestart {
 
   record Bridge(@JsonProperty("Created") @Nullable String created) {}
 
-  /** Returns whether an exited container may have been stopped by an earlier engine process. */
-  static boolean hasStopped(DockerEngine engine, InspectContainerResponse container)
+  /**
+   * Returns whether an exited container may have been stopped by an earlier engine process.
+   *
+   * @throws RuntimeFailure if the engine does not accept a new connection at its address
+   */
+  static boolean hasStopped(DockerEngine engine, String address, InspectContainerResponse container)
       throws RuntimeFailure {
+    // While Engine 20.10 stops its containers, it still serves the connections that are open.
+    DockerEngine reconnected = new DockerEngine(address, DockerEngine.Timeouts.defaults());
+    try {
+      reconnected.ping();
+    } finally {
+      reconnected.close();
+    }
     Optional<Instant> started = startedAt(engine);
     return started.isPresent()
         && exitedBefore(container, started.get(), Instant.now())
@@ -73,7 +84,7 @@ final class EngineRestart {
     }
   }
 
-  private static Optional<Instant> parse(@Nullable String time) {
+  static Optional<Instant> parse(@Nullable String time) {
     try {
       return Optional.of(OffsetDateTime.parse(orEmpty(time)).toInstant());
     } catch (DateTimeParseException _) {

@@ -122,8 +122,15 @@ public interface ContainerRuntime extends AutoCloseable {
    *
    * @param stoppedWithEngine whether the container has exited and may have been stopped by its
    *     engine, because the engine has restarted since and does not keep containers running
+   * @param signaled whether the container has exited with code 0, and the engine remembers a signal
+   *     within the {@link ContainerHandle#signalWindow} before that exit
    */
-  record Observation(ObservedContainer container, boolean stoppedWithEngine) {}
+  record Observation(ObservedContainer container, boolean stoppedWithEngine, boolean signaled) {
+    /** Creates an observation without a known cause. */
+    public Observation(ObservedContainer container) {
+      this(container, false, false);
+    }
+  }
 
   /**
    * Like {@link #observe}, but also determines the cause of an exit. Both must come from the same
@@ -132,7 +139,7 @@ public interface ContainerRuntime extends AutoCloseable {
    * @throws RuntimeFailure if the engine is unavailable, which includes that it is shutting down
    */
   default Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
-    return new Observation(observe(handle), false);
+    return new Observation(observe(handle));
   }
 
   /**

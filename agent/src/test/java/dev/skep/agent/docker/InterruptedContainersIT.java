@@ -66,6 +66,7 @@ class InterruptedContainersIT {
       pruneDoesNotHideTheEngineRestart();
     }
     exitWithoutAgentCompletesTheTask();
+    stopRequestWithoutAgentInterruptsTheTask();
     rebootInterruptsTheTask();
   }
 
@@ -207,6 +208,14 @@ class InterruptedContainersIT {
     finish(engine.inspect(job, "{{.State.Pid}}"));
     startAgent(job);
     node.awaitState(job, "complete");
+  }
+
+  private void stopRequestWithoutAgentInterruptsTheTask() throws IOException {
+    AssignedTask job = startJob();
+    node.close();
+    engine.docker("stop", job.name()).orThrow();
+    startAgent(job);
+    awaitInterruption(job, INTERRUPTED + "a stop request to the Docker Engine");
   }
 
   private void rebootInterruptsTheTask() throws IOException {
