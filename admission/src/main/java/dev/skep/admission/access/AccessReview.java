@@ -87,13 +87,12 @@ public final class AccessReview {
   /** Returns the request if it exceeds neither the requester's quota nor the cluster's limits. */
   public static AdmittedRequest withinCapacity(
       ClusterState state, Access access, AdmittedRequest admitted) {
-    Optional<String> problem =
-        CapacityLimits.findProblem(state, access, admitted.transaction().mutations());
+    CapacityLimits limits = new CapacityLimits(state, access, admitted.transaction().mutations());
+    Optional<String> problem = limits.findProblem();
     if (problem.isPresent()) {
       throw Rejection.failedPrecondition(problem.get());
     }
-    return !access.isAdmin()
-            && CapacityLimits.mayIncreaseUsage(state, admitted.transaction().mutations())
+    return !access.isAdmin() && limits.mayIncreaseUsage()
         ? admitted.withTransaction(serialized(state, access, admitted.transaction()))
         : admitted;
   }

@@ -252,14 +252,19 @@ public final class TransactionBuilder {
    * Automatically assigned port numbers are filled in.
    */
   public SortedMap<Id, ServiceSpec> servicesAfter(ClusterState state) {
+    return servicesAfter(state, state.activeServices());
+  }
+
+  /**
+   * Like {@link #servicesAfter(ClusterState)}, but returns only the selected services and those
+   * that this transaction revises. The cost does not depend on the number of other services.
+   */
+  public SortedMap<Id, ServiceSpec> servicesAfter(ClusterState state, Stream<Service> selected) {
     SortedMap<Id, ServiceSpec> after = new TreeMap<>();
-    state
-        .activeServices()
-        .forEach(service ->
-            state
-                .spec(service.id())
-                .ifPresent(
-                    s -> after.put(service.id(), withAssignedPorts(state, service.id(), s))));
+    selected.forEach(service ->
+        state
+            .spec(service.id())
+            .ifPresent(s -> after.put(service.id(), withAssignedPorts(state, service.id(), s))));
     for (Mutation mutation : mutations) {
       switch (mutation) {
         case Mutation.Put(ServiceRevision revision) ->

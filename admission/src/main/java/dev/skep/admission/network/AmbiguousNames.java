@@ -3,6 +3,7 @@ package dev.skep.admission.network;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.ChangeRisk;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
@@ -53,11 +54,11 @@ public final class AmbiguousNames {
 
   /** Warns once about each name that a transaction makes ambiguous, or gives to another service. */
   public static void check(ClusterState state, TransactionBuilder tx) {
-    Map<String, Member> before = members(state.activeSpecs());
-    Map<String, Member> after = members(tx.servicesAfter(state).values().stream());
-    if (before.equals(after)) {
+    if (!changesNames(state, tx)) {
       return;
     }
+    Map<String, Member> before = members(state.activeSpecs());
+    Map<String, Member> after = members(tx.servicesAfter(state).values().stream());
     AmbiguousNames known = new AmbiguousNames(before.values());
     AmbiguousNames next = new AmbiguousNames(after.values());
     for (String name : next.owners.keySet()) {
@@ -79,9 +80,18 @@ public final class AmbiguousNames {
     }
   }
 
+  private static boolean changesNames(ClusterState state, TransactionBuilder tx) {
+    List<Service> written =
+        tx.written(Service.class).flatMap(it -> state.service(it.id()).stream()).toList();
+    return !members(written.stream().flatMap(it -> state.spec(it.id()).stream()))
+        .equals(members(tx.servicesAfter(state, written.stream()).values().stream()));
+  }
+
   private static Map<String, Member> members(Stream<ServiceSpec> specs) {
     return new TreeMap<>(
-        specs.collect(Collectors.toMap(ServiceSpec::name, Member::of, (_, b) -> b)));
+        specs
+            .filter(spec -> !spec.task().networks().isEmpty())
+            .collect(Collectors.toMap(ServiceSpec::name, Member::of, (_, b) -> b)));
   }
 
   /** Returns the services to which a name can lead a client, or none if it is unambiguous. */

@@ -79,6 +79,12 @@ public final class PlacementAdmission {
         tx.written(Service.class)
             .map(it -> Stack.nameIn(it.meta().labels()))
             .collect(Collectors.toSet());
+    if (nodes.isEmpty()
+        && written.stream().noneMatch(state::hasPlacementExtensions)
+        && tx.written(ServiceRevision.class)
+            .noneMatch(it -> it.spec().task().placement().hasExtensions())) {
+      return;
+    }
     Map<Id, ServiceSpec> current = new HashMap<>();
     state
         .activeServices()

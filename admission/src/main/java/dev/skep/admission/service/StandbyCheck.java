@@ -5,7 +5,6 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeRisk;
-import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.state.ClusterState;
@@ -15,7 +14,6 @@ import dev.skep.api.volume.Failovers;
 import dev.skep.controllers.health.StandbyHealth;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Checks the standbys of services against the other services and the nodes. */
@@ -30,12 +28,12 @@ public final class StandbyCheck {
    *     mounted without pinning. Such a task needs its own volume with that name on each node.
    */
   public static void check(ClusterState state, TransactionBuilder tx) {
-    if (tx.written(Service.class).findAny().isEmpty()) {
-      return;
-    }
-    SortedMap<Id, ServiceSpec> after = tx.servicesAfter(state);
-    SortedMap<Id, ServiceSpec> changed = new TreeMap<>(after);
+    SortedMap<Id, ServiceSpec> changed = tx.servicesAfter(state, Stream.empty());
     changed.entrySet().removeIf(it -> state.spec(it.getKey()).equals(Optional.of(it.getValue())));
+    SortedMap<Id, ServiceSpec> after =
+        changed.values().stream().anyMatch(spec -> spec.standby() != null)
+            ? tx.servicesAfter(state)
+            : tx.servicesAfter(state, state.standbyServices().filter(it -> !it.isOneOff()));
     after.forEach((id, spec) -> {
       if (spec.standby() == null) {
         return;

@@ -80,14 +80,14 @@ public record Deployers(ClusterState state, Service service, List<Access> rights
     List<Mutation> rollback =
         List.of(new Mutation.Put(revision), new Mutation.Put(service.startRollout(revision)));
     return rights.stream()
-        .flatMap(access -> CapacityLimits.findProblem(state, access, rollback).stream())
+        .flatMap(access -> new CapacityLimits(state, access, rollback).findProblem().stream())
         .findFirst();
   }
 
   /** Returns the quota or cluster limit that mutations would exceed, or empty if there is none. */
   public Optional<String> findExceededCapacity(List<Mutation> mutations) {
     return Stream.concat(rights.stream(), Stream.of(Access.ADMIN))
-        .flatMap(access -> CapacityLimits.findProblem(state, access, mutations).stream())
+        .flatMap(access -> new CapacityLimits(state, access, mutations).findProblem().stream())
         .findFirst();
   }
 }

@@ -32,54 +32,50 @@ public final class CapacityLimits {
   private final ClusterLimits limits;
   private final int nodes;
 
-  private CapacityLimits(ClusterState state, Access access, UsageChange change) {
-    this.state = state;
-    this.access = access;
-    this.change = change;
-    this.limits = ClusterLimits.of(state);
-    this.nodes = state.count(Kind.NODE);
-  }
-
   /**
-   * Returns a message that names the limit that mutations would exceed, or empty if there is none.
+   * Measures what mutations change.
    *
    * @param access the requester's rights, which must permit the mutations. Only the cluster's
    *     limits apply to an administrator.
    */
-  public static Optional<String> findProblem(
-      ClusterState state, Access access, List<Mutation> mutations) {
-    UsageChange change = new UsageChange(state, mutations);
+  public CapacityLimits(ClusterState state, Access access, List<Mutation> mutations) {
+    this.state = state;
+    this.access = access;
+    this.change = new UsageChange(state, mutations);
+    this.limits = ClusterLimits.of(state);
+    this.nodes = state.count(Kind.NODE);
+  }
+
+  /** Returns a message that names the limit that the change would exceed, or empty if none. */
+  public Optional<String> findProblem() {
     if (change.delta().equals(Usage.NONE)) {
       return Optional.empty();
     }
-    CapacityLimits check = new CapacityLimits(state, access, change);
-    return check
-        .checkSpecSize()
-        .or(check::checkDeployer)
-        .or(check::checkCluster)
+    return checkSpecSize()
+        .or(this::checkDeployer)
+        .or(this::checkCluster)
         .or(() ->
-            check.checkNodeCost(
+            checkNodeCost(
                 Measure.PORTS,
                 ClusterLimits.MAX_PORTS,
                 "published ports",
                 "publish fewer ports, or use the host network for a large range"))
         .or(() ->
-            check.checkNodeCost(
+            checkNodeCost(
                 Measure.ROUTE_TARGETS,
                 ClusterLimits.MAX_ROUTE_TARGETS,
                 "route targets (routes multiplied by their replicas)",
                 "use fewer replicas, or replace routes with a wildcard host"))
         .or(() ->
-            check.checkNodeCost(
+            checkNodeCost(
                 Measure.LARGE_SPEC_BYTES,
-                check.limits.largeSpecBytes(),
+                limits.largeSpecBytes(),
                 "bytes of large specs (multiplied by their replicas)",
                 "move large values to configs or secrets"));
   }
 
-  /** Returns whether mutations can increase the usage, as opposed to a removal or a reduction. */
-  public static boolean mayIncreaseUsage(ClusterState state, List<Mutation> mutations) {
-    UsageChange change = new UsageChange(state, mutations);
+  /** Returns whether the change can increase the usage, as opposed to a removal or a reduction. */
+  public boolean mayIncreaseUsage() {
     return Stream.of(Measure.values())
         .filter(measure -> measure != Measure.STORED_BYTES || !change.isReduction())
         .anyMatch(measure -> change.of(measure) > 0);

@@ -552,6 +552,15 @@ public final class ClusterState {
         Service.class);
   }
 
+  /**
+   * Returns whether an active service of a stack sets {@code x-skep.placement}.
+   *
+   * @param stack the stack's name, or an empty string for the services that have no stack
+   */
+  public boolean hasPlacementExtensions(String stack) {
+    return indexes.placements().get(stack).findAny().isPresent();
+  }
+
   /** Returns the services that ask for a standby and are not being removed. */
   public Stream<Service> standbyServices() {
     return resolveAll(Kind.SERVICE, indexes.standbys().get(Kind.SERVICE), Service.class);

@@ -21,9 +21,6 @@ public final class ReconcileBenchmark {
   /** Total number of services to scale. Each service is scaled once. */
   private static final int SCALED_SERVICES = 1_000;
 
-  /** Limits the scans of all services, which admission performs before each measured change. */
-  private static final int MAX_SCANNED_SERVICES = 3_000_000;
-
   private static final int WARM_UPS = 10;
 
   private ReconcileBenchmark() {}
@@ -79,7 +76,7 @@ public final class ReconcileBenchmark {
     }
 
     void measure(List<Long> nanos, List<Long> cpuNanos) {
-      int changes = Math.min(Math.min(services, SCALED_SERVICES), MAX_SCANNED_SERVICES / services);
+      int changes = Math.min(services, SCALED_SERVICES);
       for (int change = 0; change < changes; change++) {
         // Spread the changes evenly across all services.
         String service = SyntheticCluster.serviceName((int) ((long) change * services / changes));

@@ -12,6 +12,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  *     is listed under its {@link #slotKey}.
  * @param affinities the IDs of the active services, by the names in their {@code with} and {@code
  *     apart} entries
+ * @param placements the IDs of the active services that set {@code x-skep.placement}, by stack name
  * @param oneOffs the IDs of the jobs of one-off tasks, by the ID of the service that they run
  * @param disruptionGroups the IDs of the active services, by {@link DisruptionSpec#groupKey}
  * @param ports the index of published ports
@@ -58,6 +60,7 @@ public record Indexes(
     IdMultimap<Kind> standbys,
     IdMultimap<String> mounts,
     IdMultimap<String> affinities,
+    IdMultimap<String> placements,
     IdMultimap<Id> oneOffs,
     IdMultimap<String> disruptionGroups,
     PortIndex ports,
@@ -73,6 +76,7 @@ public record Indexes(
           IdMultimap.empty(),
           IdMultimap.empty(),
           RouteIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -119,6 +123,7 @@ public record Indexes(
             .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
             .withAffinities(affinities.withAll(affinityTargets(service, spec), service.id()))
+            .withPlacements(placements.withAll(placementKey(service, spec), service.id()))
             .withOneOffs(oneOffs.move(null, service.oneOffOf(), service.id()))
             .withDisruptionGroups(disruptionGroups.withAll(groupKey(service, spec), service.id()))
             .withAllocations(allocations.withService(service));
@@ -156,6 +161,7 @@ public record Indexes(
             .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
             .withAffinities(affinities.withoutAll(affinityTargets(service, spec), service.id()))
+            .withPlacements(placements.withoutAll(placementKey(service, spec), service.id()))
             .withOneOffs(oneOffs.move(service.oneOffOf(), null, service.id()))
             .withDisruptionGroups(
                 disruptionGroups.withoutAll(groupKey(service, spec), service.id()))
@@ -219,6 +225,7 @@ public record Indexes(
         standbys,
         mounts,
         affinities,
+        placements,
         oneOffs,
         disruptionGroups,
         ports,
@@ -238,6 +245,12 @@ public record Indexes(
         .filter(_ -> !service.isRemoving())
         .map(TaskSpec.Affinity::service)
         .distinct();
+  }
+
+  private static Stream<String> placementKey(Service service, ServiceSpec spec) {
+    return service.isRemoving() || !spec.task().placement().hasExtensions()
+        ? Stream.empty()
+        : Stream.of(Stack.nameIn(service.meta().labels()));
   }
 
   private static Stream<String> volumeKeys(Service service, ServiceSpec spec) {
