@@ -6,13 +6,14 @@ import java.util.Arrays;
 
 /**
  * A fixed workload that measures the machine's current speed. It combines arithmetic with random
- * memory accesses over a working set larger than the per-core caches. It avoids library code,
- * because the JIT state of such code would depend on what ran earlier. If you change the workload,
- * record all baseline measurements again.
+ * memory accesses that fit in the core's own cache, because the load of other virtual machines on a
+ * shared cache changed the result by a factor of seven. It avoids library code, because the JIT
+ * state of such code would depend on what ran earlier. If you change the workload, record all
+ * baseline measurements again.
  */
 final class CalibrationWorkload {
-  private static final int CELLS = 1 << 20;
-  private static final int STEPS = 1 << 19;
+  private static final int CELLS = 1 << 12;
+  private static final int STEPS = 1 << 21;
   private static final int RUNS = 21;
 
   private CalibrationWorkload() {}
