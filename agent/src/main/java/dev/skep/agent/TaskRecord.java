@@ -286,7 +286,8 @@ final class TaskRecord {
   /**
    * Records the times and causes that follow from the latest inspection. A container that exits
    * with code 0 after {@code docker stop} has not completed. This only matters if it would stay
-   * stopped.
+   * stopped. An unhealthy container has failed in any case, and an earlier agent process may have
+   * sent its signal.
    */
   synchronized void afterInspection(Instant now) {
     boolean paused = observed instanceof ObservedContainer.Running running && running.paused();
@@ -296,6 +297,7 @@ final class TaskRecord {
         && needsExitCause()
         && observed instanceof ObservedContainer.Exited exited
         && exited.exitCode() == 0
+        && exited.health() != ObservedContainer.Health.UNHEALTHY
         && now.isBefore(externalSignalAt.plus(handle.signalWindow()))
         && (assigned.oneTime()
             || assigned.spec().restart().condition() != RestartPolicy.Condition.ANY)) {

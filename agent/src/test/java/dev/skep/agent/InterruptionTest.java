@@ -185,6 +185,17 @@ class InterruptionTest {
   }
 
   @Test
+  void unhealthyTaskThatAnEarlierAgentStoppedHasFailed() {
+    node.agent.close();
+    node.runtime.health(JOB.id(), ObservedContainer.Health.UNHEALTHY);
+    node.runtime.stopExternally(JOB.id());
+    node.replaceAgent(cache);
+    connect();
+
+    assertThat(node.state(JOB)).isEqualTo("failed: task: unhealthy container");
+  }
+
+  @Test
   void completionSurvivesImmediatePowerLoss() {
     node.runtime.exit(JOB.id(), 0);
 
