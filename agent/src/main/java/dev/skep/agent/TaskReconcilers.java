@@ -415,9 +415,9 @@ final class TaskReconcilers implements ProxyTasks {
     notifyReconciler(task, TaskReconciler::onContainerStarted);
   }
 
-  /** Records a signal that was sent to a task's container, even before the first assignment. */
+  /** Handles a signal that was sent to a task's container. */
   void onContainerSignaled(Id task) {
-    record(task).ifPresent(record -> record.onSignalEvent(scheduler.now()));
+    notifyReconciler(task, reconciler -> reconciler.record().onSignalEvent(scheduler.now()));
   }
 
   /** Handles a kill for lack of memory, and passes the task to the listener if it is assigned. */

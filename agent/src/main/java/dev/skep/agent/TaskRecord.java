@@ -13,6 +13,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TaskRecord {
   private static final String REBOOT = "a reboot of its host";
+
+  /** Time after the stop grace period during which an exit is still attributed to a signal. */
+  private static final Duration SIGNAL_MARGIN = Duration.ofSeconds(5);
 
   private @Nullable AssignedTask assigned;
 
@@ -286,8 +290,7 @@ final class TaskRecord {
   /**
    * Records the times and causes that follow from the latest inspection. A container that exits
    * with code 0 after {@code docker stop} has not completed. This only matters if it would stay
-   * stopped. An unhealthy container has failed in any case, and an earlier agent process may have
-   * sent its signal.
+   * stopped.
    */
   synchronized void afterInspection(Instant now) {
     boolean paused = observed instanceof ObservedContainer.Running running && running.paused();
@@ -297,8 +300,7 @@ final class TaskRecord {
         && needsExitCause()
         && observed instanceof ObservedContainer.Exited exited
         && exited.exitCode() == 0
-        && exited.health() != ObservedContainer.Health.UNHEALTHY
-        && now.isBefore(externalSignalAt.plus(handle.signalWindow()))
+        && now.isBefore(externalSignalAt.plus(handle.stopGracePeriod()).plus(SIGNAL_MARGIN))
         && (assigned.oneTime()
             || assigned.spec().restart().condition() != RestartPolicy.Condition.ANY)) {
       interruption = "a stop request to the Docker Engine";

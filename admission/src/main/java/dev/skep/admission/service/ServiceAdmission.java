@@ -226,6 +226,7 @@ public final class ServiceAdmission {
     PlacementAdmission.checkRemoval(state, service);
     StackOrder.checkRemoval(state, service);
     remove(tx, service);
+    AmbiguousNames.check(state, tx);
     return tx.build();
   }
 

@@ -3,7 +3,6 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.github.dockerjava.api.command.EventsCmd;
-import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Event;
 import com.github.dockerjava.api.model.EventActor;
 import com.github.dockerjava.api.model.EventType;
@@ -13,11 +12,8 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.util.Backoff;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -108,7 +104,7 @@ final class EngineEvents implements Watch {
             notifyWatcher(watcher::onOutOfMemory, task);
           } else if (!action.equals(KILL)) {
             notifyWatcher(action.equals(START) ? watcher::onStarted : watcher::onChanged, task);
-          } else if (isStopSignal(attributes)) {
+          } else if (!RELOAD_SIGNALS.contains(attributes.getOrDefault("signal", ""))) {
             notifyWatcher(watcher::onSignaled, task);
           }
         });
@@ -162,58 +158,6 @@ final class EngineEvents implements Watch {
         });
   }
 
-  /**
-   * Returns whether the engine's recent events include a signal to a container just before its
-   * exit. This finds the signals that were sent while no agent was subscribed. The engine keeps
-   * only 256 events, so it does not replace the subscription.
-   *
-   * @param window the maximum time between the signal and the exit
-   */
-  static boolean wasSignaled(DockerEngine engine, InspectContainerResponse exited, Duration window)
-      throws RuntimeFailure {
-    Instant now = Instant.now();
-    Instant since =
-        EngineRestart.parse(exited.getState().getFinishedAt())
-            .filter(
-                finished -> finished.isAfter(Instant.EPOCH.plus(window)) && finished.isBefore(now))
-            .orElse(now)
-            .minus(window);
-    AtomicBoolean signaled = new AtomicBoolean();
-    try {
-      engine.<Event>stream(
-          docker ->
-              docker
-                  .eventsCmd()
-                  .withContainerFilter(exited.getId())
-                  .withEventFilter(KILL)
-                  .withSince(timestamp(since))
-                  .withUntil(timestamp(now)),
-          DockerEngine.Timeouts.defaults().read(),
-          () -> {},
-          event -> signaled.compareAndSet(false, isStopSignal(attributesOf(event))));
-    } catch (RuntimeFailure.Rejected e) {
-      // An authorization plugin can deny this request, which must not keep a task from ending.
-      LOG.debug("cannot read the engine's recent events", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new RuntimeFailure.Unavailable("interrupted while reading the engine's events", e);
-    }
-    return signaled.get();
-  }
-
-  private static String timestamp(Instant time) {
-    return String.format(Locale.ROOT, "%d.%09d", time.getEpochSecond(), time.getNano());
-  }
-
-  private static boolean isStopSignal(Map<String, String> attributes) {
-    return !RELOAD_SIGNALS.contains(attributes.getOrDefault("signal", ""));
-  }
-
-  private static Map<String, String> attributesOf(Event event) {
-    @Nullable EventActor actor = event.getActor();
-    return actor == null ? Map.of() : orEmpty(actor.getAttributes());
-  }
-
   private static void notifyWatcher(Consumer<Id> watcher, @Nullable String task) {
     if (task == null) {
       return;
@@ -254,7 +198,9 @@ final class EngineEvents implements Watch {
   }
 
   private void onEvent(Event event) {
-    runIfOpen(() -> eventListener.accept(orEmpty(event.getAction()), attributesOf(event)));
+    @Nullable EventActor actor = event.getActor();
+    Map<String, String> attributes = actor == null ? Map.of() : orEmpty(actor.getAttributes());
+    runIfOpen(() -> eventListener.accept(orEmpty(event.getAction()), attributes));
   }
 
   private void runIfOpen(Runnable listener) {

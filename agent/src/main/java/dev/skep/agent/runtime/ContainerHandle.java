@@ -12,13 +12,6 @@ import java.time.Duration;
  * @param stopGracePeriod how long to wait after the stop signal before killing the container
  */
 public record ContainerHandle(Id task, String name, Duration stopGracePeriod) {
-  private static final Duration SIGNAL_MARGIN = Duration.ofSeconds(5);
-
-  /** Returns the time after a signal during which an exit is attributed to that signal. */
-  public Duration signalWindow() {
-    return stopGracePeriod.plus(SIGNAL_MARGIN);
-  }
-
   /** Returns the handle for an assigned task's container. */
   public static ContainerHandle of(AssignedTask task) {
     return new ContainerHandle(

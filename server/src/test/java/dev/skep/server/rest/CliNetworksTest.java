@@ -332,6 +332,18 @@ class CliNetworksTest {
   }
 
   @Test
+  void removalWarnsIfItsServiceHidAnAmbiguousName() throws IOException {
+    cli.runOk("network", "create", "a");
+    String service = "%s: {image: x, networks: [a], deploy: {update_config: {monitor: 1ms}}}";
+    applyOnNetworks("shop", service.formatted("db") + ", " + service.formatted("web"));
+    applyOnNetworks("copy", service.formatted("db"));
+    applyOnNetworks("blog", service.formatted("db"));
+
+    assertThat(cli.skep("service", "rm", "shop_db").err())
+        .contains("for service shop_web, the name db refers to both blog_db and copy_db");
+  }
+
+  @Test
   void changeWarnsOnceIfItMakesANameAmbiguousForAService() throws IOException {
     cli.runOk("network", "create", "a");
     cli.runOk("network", "create", "b");
