@@ -333,7 +333,7 @@ final class TaskReconciler {
       record.markStoppedWithEngine();
     }
     if (found.signaled()) {
-      record.onSignalEvent(scheduler.now());
+      record.onSignalRecord(scheduler.now());
     }
     record.observed(container);
     record.afterInspection(scheduler.now());

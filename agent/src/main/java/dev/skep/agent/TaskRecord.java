@@ -288,9 +288,20 @@ final class TaskRecord {
   }
 
   /**
+   * Records that the container has been signaled at an unknown time. Before the first inspection,
+   * this counts as a new signal. Later signals have their own events.
+   */
+  synchronized void onSignalRecord(Instant now) {
+    if (!inspected) {
+      externalSignalAt = now;
+    }
+  }
+
+  /**
    * Records the times and causes that follow from the latest inspection. A container that exits
    * with code 0 after {@code docker stop} has not completed. This only matters if it would stay
-   * stopped.
+   * stopped. An unhealthy container has failed in any case, and an earlier agent process may have
+   * sent its signal.
    */
   synchronized void afterInspection(Instant now) {
     boolean paused = observed instanceof ObservedContainer.Running running && running.paused();
@@ -300,6 +311,7 @@ final class TaskRecord {
         && needsExitCause()
         && observed instanceof ObservedContainer.Exited exited
         && exited.exitCode() == 0
+        && exited.health() != ObservedContainer.Health.UNHEALTHY
         && now.isBefore(externalSignalAt.plus(handle.stopGracePeriod()).plus(SIGNAL_MARGIN))
         && (assigned.oneTime()
             || assigned.spec().restart().condition() != RestartPolicy.Condition.ANY)) {

@@ -142,16 +142,16 @@ public final class FaultyRuntime implements ContainerRuntime {
     exit(task, exitCode);
   }
 
-  /** Simulates {@code docker stop} on a container that exits with code 0. */
-  void stopExternally(Id task) {
-    watchers.forEach(watcher -> watcher.onSignaled(task));
+  /** Simulates a signal from another client, to which the container does not respond yet. */
+  void signalExternally(Id task) {
     signaled.add(task);
-    exit(task, 0);
+    watchers.forEach(watcher -> watcher.onSignaled(task));
   }
 
-  /** Simulates that later events have replaced the signals in the engine's memory. */
-  void forgetSignals() {
-    signaled.clear();
+  /** Simulates {@code docker stop} on a container that exits with code 0. */
+  void stopExternally(Id task) {
+    signalExternally(task);
+    exit(task, 0);
   }
 
   /** Pauses or unpauses a running container. */
@@ -168,9 +168,10 @@ public final class FaultyRuntime implements ContainerRuntime {
   public Observation observeWithExitCause(ContainerHandle handle) throws RuntimeFailure {
     ObservedContainer found = observe(handle);
     Id task = handle.task();
-    return found instanceof ObservedContainer.Exited
-        ? new Observation(found, stoppedWithEngine.contains(task), signaled.contains(task))
-        : new Observation(found);
+    return new Observation(
+        found,
+        found instanceof ObservedContainer.Exited && stoppedWithEngine.contains(task),
+        signaled.contains(task));
   }
 
   /** Sets the health check result of a running container. */

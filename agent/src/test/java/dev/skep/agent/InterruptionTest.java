@@ -172,9 +172,7 @@ class InterruptionTest {
 
     node.runtime.stopExternally(worker.id());
     node.runtime.stopExternally(JOB.id());
-    if (agentHasStarted) {
-      node.runtime.forgetSignals();
-    } else {
+    if (!agentHasStarted) {
       node.replaceAgent(cache);
     }
 
@@ -182,6 +180,20 @@ class InterruptionTest {
     node.agent.assign(fullAssignment(worker, JOB));
     assertInterrupted(worker);
     assertThat(node.state(JOB)).contains("interrupted by a stop request");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 60})
+  void signalBeforeARestartOfTheAgentCountsForOneGracePeriod(int secondsUntilExit) {
+    node.agent.close();
+    node.runtime.signalExternally(JOB.id());
+    node.replaceAgent(cache);
+    connect();
+
+    node.advance(Duration.ofSeconds(secondsUntilExit));
+    node.runtime.exit(JOB.id(), 0);
+
+    assertThat(node.state(JOB)).contains(secondsUntilExit == 1 ? "interrupted" : "complete");
   }
 
   @Test

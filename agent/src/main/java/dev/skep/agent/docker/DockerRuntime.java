@@ -364,14 +364,12 @@ public final class DockerRuntime implements ContainerRuntime {
     Optional<InspectContainerResponse> found = inspect(handle);
     ObservedContainer container =
         found.map(ContainerInspection::observed).orElseGet(ObservedContainer.Absent::new);
-    if (!(container instanceof ObservedContainer.Exited exited)) {
-      return new Observation(container);
-    }
+    boolean signaled = found.filter(SignalRecord::exists).isPresent();
     return new Observation(
         container,
-        EngineRestart.hasStopped(engine, settings.engine(), found.orElseThrow()),
-        exited.exitCode() == 0
-            && EngineEvents.wasSignaled(engine, found.orElseThrow(), handle.signalWindow()));
+        container instanceof ObservedContainer.Exited
+            && EngineRestart.hasStopped(engine, settings.engine(), found.orElseThrow()),
+        signaled);
   }
 
   @Override

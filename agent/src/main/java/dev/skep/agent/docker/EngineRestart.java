@@ -84,7 +84,7 @@ final class EngineRestart {
     }
   }
 
-  static Optional<Instant> parse(@Nullable String time) {
+  private static Optional<Instant> parse(@Nullable String time) {
     try {
       return Optional.of(OffsetDateTime.parse(orEmpty(time)).toInstant());
     } catch (DateTimeParseException _) {

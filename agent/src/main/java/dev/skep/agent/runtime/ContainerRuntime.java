@@ -122,8 +122,7 @@ public interface ContainerRuntime extends AutoCloseable {
    *
    * @param stoppedWithEngine whether the container has exited and may have been stopped by its
    *     engine, because the engine has restarted since and does not keep containers running
-   * @param signaled whether the container has exited with code 0, and the engine remembers a signal
-   *     within the {@link ContainerHandle#signalWindow} before that exit
+   * @param signaled whether a client may have sent any signal to the container since its start
    */
   record Observation(ObservedContainer container, boolean stoppedWithEngine, boolean signaled) {
     /** Creates an observation without a known cause. */

@@ -1,0 +1,41 @@
+package dev.skep.agent.docker;
+
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads whether a client has signaled a container since its start. The engine stores this for the
+ * restart policy {@code unless-stopped}, but its API does not report it. The event history is no
+ * substitute, because health checks can replace its 256 entries within seconds.
+ */
+final class SignalRecord {
+  private SignalRecord() {}
+
+  record Config(@JsonProperty("HasBeenManuallyStopped") boolean signaled) {}
+
+  /**
+   * Returns whether a container may have received a signal of any kind. Returns false if it has not
+   * started, or if the engine's files are not visible to this process.
+   */
+  static boolean exists(InspectContainerResponse container) {
+    // The file can be in the directory of another container, whose network this one shares.
+    @Nullable Path directory = Path.of(orEmpty(container.getHostnamePath())).getParent();
+    if (directory == null) {
+      return false;
+    }
+    Path own = directory.resolveSibling(container.getId());
+    try {
+      byte[] config = Files.readAllBytes(own.resolve("config.v2.json"));
+      return EngineModel.MAPPER.readValue(config, Config.class).signaled();
+    } catch (IOException _) {
+      // If a prune has removed the record since the inspection, a signal is possible.
+      return Files.notExists(own) && Files.isDirectory(own.resolveSibling("."));
+    }
+  }
+}
