@@ -41,6 +41,7 @@ import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -159,6 +160,11 @@ final class AccessFixture implements AutoCloseable {
 
   ClusterState state() {
     return manager.store().state();
+  }
+
+  /** Waits until the controllers have done the work that is due. */
+  public void awaitControllers() {
+    manager.skipTime(Duration.ZERO);
   }
 
   /** Reports the volumes of the node that serves the requests. */

@@ -99,6 +99,10 @@ public final class AuthorizationBenchmark {
       // The order is ABBA, so that neither client always follows the other.
       int client = (i + 1) / 2 % 2;
       String text = body.apply(i + 1);
+      if (!request.startsWith("GET")) {
+        // Otherwise, unused revisions accumulate, and each request is slower than the previous one.
+        cluster.awaitControllers();
+      }
       long begin = System.nanoTime();
       cluster.require(client == 0 ? Access.ADMIN : limited, request, text);
       nanos[client][i / 2 % rounds] = System.nanoTime() - begin;

@@ -1,6 +1,7 @@
 package dev.skep.server.daemon;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.server.cluster.dispatcher.HostPort;
@@ -75,6 +76,7 @@ final class SimulatedFleet implements AutoCloseable {
 
   private static Node.Description description(int number) {
     return Node.Description.unknown("node-" + number)
+        .withFeatureLevel(FeatureLevel.supported())
         .withOs("linux")
         .withArchitecture("x86_64")
         .withNanoCpus(NANO_CPUS)
