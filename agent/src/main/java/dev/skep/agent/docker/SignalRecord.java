@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads whether a client has signaled a container since its start. The engine stores this for the
- * restart policy {@code unless-stopped}, but its API does not report it. The event history does
- * not suffice, because health checks can replace its 256 entries within seconds.
+ * restart policy {@code unless-stopped}, but its API does not report it. The event history does not
+ * suffice, because health checks can replace its 256 entries within seconds.
  */
 final class SignalRecord {
   private SignalRecord() {}
