@@ -24,7 +24,7 @@ final class SignalRecord {
    * started, or if the engine's files are not visible to this process.
    */
   static boolean exists(InspectContainerResponse container) {
-    // The file can be in the directory of another container, whose network this one shares.
+    // The hostname file can belong to another container, whose network this one shares.
     @Nullable Path directory = Path.of(orEmpty(container.getHostnamePath())).getParent();
     if (directory == null) {
       return false;
