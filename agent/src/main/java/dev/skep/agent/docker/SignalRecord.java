@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
 final class SignalRecord {
   private SignalRecord() {}
 
-  record Config(@JsonProperty("HasBeenManuallyStopped") boolean signaled) {}
+  record Config(@JsonProperty("HasBeenManuallyStopped") @Nullable Boolean signaled) {}
 
   /**
-   * Returns whether a container may have received a signal of any kind. Returns false if it has not
-   * started, or if the engine's files are not visible to this process.
+   * Returns whether a container may have received a signal of any kind. That is possible for each started
+   * container, unless its record is readable and denies it. The format is private to the engine,
+   * and a change to it must not turn a stopped job into a completed one.
    */
   static boolean exists(InspectContainerResponse container) {
     // The hostname file can belong to another container, whose network this one shares.
@@ -32,10 +33,9 @@ final class SignalRecord {
     Path own = directory.resolveSibling(container.getId());
     try {
       byte[] config = Files.readAllBytes(own.resolve("config.v2.json"));
-      return EngineModel.MAPPER.readValue(config, Config.class).signaled();
+      return !Boolean.FALSE.equals(EngineModel.MAPPER.readValue(config, Config.class).signaled());
     } catch (IOException _) {
-      // If a prune has removed the record since the inspection, a signal is possible.
-      return Files.notExists(own) && Files.isDirectory(own.resolveSibling("."));
+      return true;
     }
   }
 }

@@ -32,13 +32,19 @@ class SignalRecordTest {
   }
 
   @Test
-  void prunedContainerMayHaveBeenSignaled() {
-    assertThat(exists(containers.resolve("task/hostname").toString())).isTrue();
+  void containerWithoutAReadableRecordMayHaveBeenSignaled() throws IOException {
+    String hostname = containers.resolve("task/hostname").toString();
+    assertThat(exists(hostname)).as("pruned or not visible").isTrue();
+
+    Path config = Files.createDirectory(containers.resolve("task")).resolve("config.v2.json");
+    Files.writeString(config, "{\"ID\": \"task\"}");
+    assertThat(exists(hostname)).as("without the field").isTrue();
+    Files.writeString(config, "version = 3");
+    assertThat(exists(hostname)).as("in another format").isTrue();
   }
 
   @Test
-  void containerWithoutVisibleFilesHasNoRecord() {
+  void containerThatHasNotStartedHasNoRecord() {
     assertThat(exists("")).isFalse();
-    assertThat(exists(containers.resolve("invisible/task/hostname").toString())).isFalse();
   }
 }
