@@ -561,6 +561,11 @@ public final class ClusterState {
     return indexes.placements().get(stack).findAny().isPresent();
   }
 
+  /** Returns the active services of a stack for which {@link Service#wasRolledBack} is true. */
+  public Stream<Service> rolledBackServices(String stack) {
+    return resolveAll(Kind.SERVICE, indexes.rollbacks().get(stack), Service.class);
+  }
+
   /** Returns the services that ask for a standby and are not being removed. */
   public Stream<Service> standbyServices() {
     return resolveAll(Kind.SERVICE, indexes.standbys().get(Kind.SERVICE), Service.class);

@@ -10,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.slots.DependencyGate;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -48,8 +49,9 @@ record RolledBackImage(ClusterState state, Stack stack, Service service, String 
 
   /** Returns the image of a spec if a service of its stack has rolled it back. */
   static Optional<RolledBackImage> usedBy(ClusterState state, ServiceSpec spec) {
-    return stackOf(state, spec).stream()
-        .flatMap(stack -> members(state, stack))
+    return state
+        .rolledBackServices(Stack.nameIn(spec.labels()))
+        .sorted(Comparator.comparing(other -> other.meta().name()))
         .flatMap(other -> of(state, other).stream())
         .filter(it -> it.image.equals(imageOf(spec)))
         .findFirst();
@@ -59,7 +61,7 @@ record RolledBackImage(ClusterState state, Stack stack, Service service, String 
     return state.stackByName(Stack.nameIn(spec.labels()));
   }
 
-  private static Stream<Service> members(ClusterState state, Stack stack) {
+  private Stream<Service> members() {
     return stack.current().stream()
         .flatMap(latest -> latest.services().keySet().stream().sorted())
         .flatMap(name -> state.serviceByName(name).stream());
@@ -81,7 +83,7 @@ record RolledBackImage(ClusterState state, Stack stack, Service service, String 
   /** Returns a warning that names the services and jobs that run the image, if there are any. */
   Optional<String> warning() {
     List<String> users =
-        members(state, stack).filter(this::runsImage).map(it -> it.meta().name()).toList();
+        members().filter(this::runsImage).map(it -> it.meta().name()).toList();
     return Optional.of(
             "the rolled-back image remains in %s; %s".formatted(String.join(", ", users), advice()))
         .filter(_ -> !users.isEmpty());

@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param affinities the IDs of the active services, by the names in their {@code with} and {@code
  *     apart} entries
  * @param placements the IDs of the active services that set {@code x-skep.placement}, by stack name
+ * @param rollbacks the IDs of the active services that were rolled back, by stack name
  * @param oneOffs the IDs of the jobs of one-off tasks, by the ID of the service that they run
  * @param disruptionGroups the IDs of the active services, by {@link DisruptionSpec#groupKey}
  * @param ports the index of published ports
@@ -61,6 +62,7 @@ public record Indexes(
     IdMultimap<String> mounts,
     IdMultimap<String> affinities,
     IdMultimap<String> placements,
+    IdMultimap<String> rollbacks,
     IdMultimap<Id> oneOffs,
     IdMultimap<String> disruptionGroups,
     PortIndex ports,
@@ -76,6 +78,7 @@ public record Indexes(
           IdMultimap.empty(),
           IdMultimap.empty(),
           RouteIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -124,6 +127,7 @@ public record Indexes(
             .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
             .withAffinities(affinities.withAll(affinityTargets(service, spec), service.id()))
             .withPlacements(placements.withAll(placementKey(service, spec), service.id()))
+            .withRollbacks(rollbacks.withAll(rollbackKey(service), service.id()))
             .withOneOffs(oneOffs.move(null, service.oneOffOf(), service.id()))
             .withDisruptionGroups(disruptionGroups.withAll(groupKey(service, spec), service.id()))
             .withAllocations(allocations.withService(service));
@@ -162,6 +166,7 @@ public record Indexes(
             .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
             .withAffinities(affinities.withoutAll(affinityTargets(service, spec), service.id()))
             .withPlacements(placements.withoutAll(placementKey(service, spec), service.id()))
+            .withRollbacks(rollbacks.withoutAll(rollbackKey(service), service.id()))
             .withOneOffs(oneOffs.move(service.oneOffOf(), null, service.id()))
             .withDisruptionGroups(
                 disruptionGroups.withoutAll(groupKey(service, spec), service.id()))
@@ -226,6 +231,7 @@ public record Indexes(
         mounts,
         affinities,
         placements,
+        rollbacks,
         oneOffs,
         disruptionGroups,
         ports,
@@ -249,6 +255,12 @@ public record Indexes(
 
   private static Stream<String> placementKey(Service service, ServiceSpec spec) {
     return service.isRemoving() || !spec.task().placement().hasExtensions()
+        ? Stream.empty()
+        : Stream.of(Stack.nameIn(service.meta().labels()));
+  }
+
+  private static Stream<String> rollbackKey(Service service) {
+    return service.isRemoving() || !service.wasRolledBack()
         ? Stream.empty()
         : Stream.of(Stack.nameIn(service.meta().labels()));
   }
