@@ -104,6 +104,11 @@ public record HostProcess(
     process.signal("HUP");
   }
 
+  /** Sends SIGQUIT, on which a JVM writes the stacks of its threads to the log and continues. */
+  public void dumpThreads() {
+    process.signal("QUIT");
+  }
+
   /**
    * Suspends the process with SIGSTOP. Its connections stay open, and its child processes keep
    * running.

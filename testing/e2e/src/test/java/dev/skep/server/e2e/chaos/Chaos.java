@@ -20,6 +20,7 @@ import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.server.e2e.chaos.Schedule.Target;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
@@ -369,6 +370,8 @@ public final class Chaos {
   /** Saves the logs of all hosts, and the final state of the cluster. */
   private static void saveLogs(ChaosCluster cluster, Path report) {
     Command.of("rm", "-rf", report.toString()).run().orThrow();
+    // A daemon that hangs logs nothing. The queries leave it time to write its stacks.
+    cluster.hosts().forEach(host -> host.process("skepd").ifPresent(HostProcess::dumpThreads));
     for (String resource :
         List.of(
             "status",
