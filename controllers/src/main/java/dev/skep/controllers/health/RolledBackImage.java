@@ -82,8 +82,7 @@ record RolledBackImage(ClusterState state, Stack stack, Service service, String 
 
   /** Returns a warning that names the services and jobs that run the image, if there are any. */
   Optional<String> warning() {
-    List<String> users =
-        members().filter(this::runsImage).map(it -> it.meta().name()).toList();
+    List<String> users = members().filter(this::runsImage).map(it -> it.meta().name()).toList();
     return Optional.of(
             "the rolled-back image remains in %s; %s".formatted(String.join(", ", users), advice()))
         .filter(_ -> !users.isEmpty());
