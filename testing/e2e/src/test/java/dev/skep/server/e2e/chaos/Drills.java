@@ -68,18 +68,21 @@ final class Drills {
   }
 
   private void deployBadRelease() {
+    Instant pushed = Instant.now();
     workload.commitBadRelease();
     // The check reports a release that has caused no outage.
-    var _ =
-        Wait.until(
-            ChaosCluster.TIMEOUT,
-            () -> !Outage.longerThan(DURATION, recorder.history()).isEmpty() || retryLater());
+    var _ = Wait.until(ChaosCluster.TIMEOUT, () -> hasLongOutageAfter(pushed) || retryLater());
     Instant start = Instant.now();
     boolean healthy = cluster.operate("wait", "stack", Workload.SOURCE, "--timeout=3s").succeeded();
     recorder.add(new Deployment(start, "skep wait stack", true, healthy));
     cluster.operate("route", "ls");
     workload.commit(false);
     cluster.operate("git", "sync", Workload.SOURCE, "--timeout=2m");
+  }
+
+  private boolean hasLongOutageAfter(Instant time) {
+    return Outage.longerThan(DURATION, recorder.history()).stream()
+        .anyMatch(outage -> outage.start().isAfter(time));
   }
 
   private void loseNode(Host host) {
