@@ -20,9 +20,9 @@ final class SignalRecord {
   record Config(@JsonProperty("HasBeenManuallyStopped") @Nullable Boolean signaled) {}
 
   /**
-   * Returns whether a container may have received a signal of any kind. That is possible for each started
-   * container, unless its record is readable and denies it. The format is private to the engine,
-   * and a change to it must not turn a stopped job into a completed one.
+   * Returns whether a container may have received a signal of any kind. That is possible for each
+   * started container, unless its record is readable and denies it. The format is private to the
+   * engine, and a change to it must not turn a stopped job into a completed one.
    */
   static boolean exists(InspectContainerResponse container) {
     // The hostname file can belong to another container, whose network this one shares.
