@@ -18,7 +18,7 @@ final class WarmUp {
 
   /** Runs the code after a short delay. It must have no side effects, and cannot be canceled. */
   static void schedule(Runnable code) {
-    // A virtual thread would occupy one of the few carrier threads, because the code never blocks.
+    // A virtual thread would occupy a carrier thread, because the code never blocks.
     Thread.ofPlatform()
         .name("skep-warm-up")
         .daemon()

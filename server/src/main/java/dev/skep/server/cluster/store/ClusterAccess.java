@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -122,10 +123,20 @@ public final class ClusterAccess implements Decryptor {
    */
   public CompletionStage<SubmitResult> submit(
       String actor, Access access, AdmissionFunction admission) {
+    return serialize(access, () -> submit(actor, admission));
+  }
+
+  /**
+   * Starts an operation after the earlier ones of the same deployer have ended. Administrators do
+   * not wait.
+   *
+   * @return the operation's result, or a temporary rejection if too many operations are waiting
+   */
+  public <T> CompletionStage<T> serialize(Access access, Supplier<CompletionStage<T>> operation) {
     return access.isAdmin()
-        ? submit(actor, admission)
+        ? operation.get()
         : deployers
-            .submit(access, () -> submit(actor, admission))
+            .submit(access, operation)
             .orElseGet(() ->
                 CompletableFuture.failedStage(
                     Rejection.temporary("too many of your changes are waiting; try again later")));

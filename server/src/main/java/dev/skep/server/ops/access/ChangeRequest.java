@@ -235,9 +235,16 @@ public record ChangeRequest(
    */
   public CompletionStage<ChangeReport> commitOrPreview(
       boolean dryRun, AdmissionFunction admission, List<Problem> warnings) {
-    return dryRun
-        ? cluster.store().latest().thenCompose(state -> preview(state, admission, warnings))
-        : commit(admission, result -> warnings);
+    if (!dryRun) {
+      return commit(admission, result -> warnings);
+    }
+    // Parallel admissions would let one deployer occupy all processors. Its next request does not
+    // wait for the prediction of tasks, which has its own queue.
+    return cluster
+        .serialize(
+            principal.access(),
+            () -> cluster.store().latest().thenApply(state -> preview(state, admission, warnings)))
+        .thenCompose(Function.identity());
   }
 
   private CompletionStage<ChangeReport> preview(
