@@ -49,6 +49,14 @@ class ChangeRequestTest {
     assertThat(second.get()).succeedsWithin(Duration.ofMinutes(1));
   }
 
+  @Test
+  void dryRunsOfAdministratorsDoNotWaitForEachOther() {
+    CompletableFuture<ChangeReport> first =
+        dryRun(Access.ADMIN, () -> assertThat(dryRun(Access.ADMIN, () -> {})).isCompleted());
+
+    assertThat(first).succeedsWithin(Duration.ofMinutes(1));
+  }
+
   private CompletableFuture<ChangeReport> dryRun(Access access, Runnable duringAdmission) {
     AdmissionFunction admission =
         (_, request) -> {

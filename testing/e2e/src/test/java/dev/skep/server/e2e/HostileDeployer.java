@@ -52,6 +52,9 @@ final class HostileDeployer {
   /** One more than a client's running and waiting uploads. */
   private static final int UPLOADS = 17;
 
+  /** More than a test host has processors. */
+  private static final int PARALLEL_DRY_RUNS = 8;
+
   private static final int INGRESS_REPLICAS = 244;
   private static final Pattern INGRESS_SHARE =
       Pattern.compile("would use (\\d+) addresses of the ingress network.* at most (\\d+)");
@@ -190,6 +193,20 @@ final class HostileDeployer {
       attacks.repeat("slow uploads", DELAY, _ -> uploadSlowly(attacks));
     }
     return attacks;
+  }
+
+  /** Adds parallel dry runs to the attacks. */
+  void addDryRuns(Attacks attacks) {
+    String compose = web("network_mode: none, deploy: {replicas: 500, %s}".formatted(NOWHERE));
+    for (int i = 0; i < PARALLEL_DRY_RUNS; i++) {
+      attacks.repeat(
+          "dry runs",
+          Duration.ZERO,
+          connection -> {
+            Response response = apply(connection, "shop-preview?dryRun=true", compose);
+            return response.status() == 200 || isRejected(response, "of stored data");
+          });
+    }
   }
 
   /** Removes {@link #LOAD_STACK}. */

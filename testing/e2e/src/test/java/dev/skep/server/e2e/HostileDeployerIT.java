@@ -60,6 +60,7 @@ class HostileDeployerIT {
       fixture.deployer().addHangingBackupCommand();
 
       try (HostileDeployer.Attacks attacks = fixture.deployer().attack()) {
+        fixture.deployer().addDryRuns(attacks);
         attacks.awaitLimits();
         CompletableFuture<ExecResult> backup =
             CompletableFuture.supplyAsync(
@@ -91,7 +92,9 @@ class HostileDeployerIT {
 
   private static void assertAdministratorSeesTheTruth(HostileDeployerFixture fixture)
       throws IOException {
-    assertThat(fixture.admin("status").stdout()).contains("shop-load_pending");
+    assertThat(fixture.admin("status").stdout())
+        .contains("shop-load_pending")
+        .doesNotContain("shop-preview");
     assertThat(fixture.admin("route ls").orThrow().stdout())
         .containsPattern("pay\\.test.* pay_web")
         .doesNotContain("pay.test/login");

@@ -10,6 +10,7 @@ import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.image.Layer;
+import dev.skep.testbed.process.ExecResult;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
@@ -96,6 +98,17 @@ class ResourcePressureIT {
     if (cluster != null) {
       cluster.close();
     }
+  }
+
+  /** Keeps a test that fails with a full disk from also failing the later ones. */
+  @AfterEach
+  void freeDisk() {
+    host.freeDisk();
+    host.exec("rm", "-f", host.disk() + "/other").orThrow();
+  }
+
+  private static ExecResult addLabel(String key) {
+    return skep(host, "node", "update", "--label-add", key + "=true", host.name());
   }
 
   private static String run(String... arguments) {
@@ -231,17 +244,22 @@ class ResourcePressureIT {
                   == 1
               && run("node", "ls").contains("DiskPressure");
         });
-    host.fillDisk();
+    // A single allocation cannot take the space that the node releases in response to it.
+    host.fillDisk(0);
     cluster.await(
         "the reserve to be released", () -> !host.exec("test", "-e", reserve).succeeded());
-    cluster.await(
-        "a change",
-        () -> skep(host, "node", "update", "--label-add", "a=b", host.name()).succeeded());
+    cluster.await("a change", () -> addLabel("reserve").succeeded());
     cluster.await("the volume to be listed", () -> describeNode().contains("uploads"));
     assertThat(describeNode()).contains("DiskPressure", "it holds data", "a container uses it");
 
-    host.freeDisk();
-    host.exec("rm", host.disk() + "/other").orThrow();
+    // The node cannot evict a writer that is not a task, so that writer also takes the reserve.
+    host.fillDisk();
+    cluster.await(
+        "changes to be rejected",
+        () -> addLabel("full").stderr().contains("but the store requires 40 MiB"));
+
+    freeDisk();
+    cluster.await("changes to be accepted again", () -> addLabel("freed").succeeded());
     cluster.await("the pressure to end", () -> describeNode().contains("DiskPressureResolved"));
     host.exec("test", "-s", upload).orThrow();
     assertThat(containers(host, "app")).hasSize(1);
