@@ -32,12 +32,23 @@ sealed interface ApiRoute {
    *
    * @param maxBodyBytes the maximum request body size; larger bodies are rejected without being
    *     read
+   * @param dryRun where the action reads the request for a dry run
    */
-  record Command(HttpMethod method, String path, long maxBodyBytes, Action action)
+  record Command(
+      HttpMethod method, String path, long maxBodyBytes, DryRunOption dryRun, Action action)
       implements ApiRoute {
+    /** Creates a route without dry runs. */
+    Command(HttpMethod method, String path, long maxBodyBytes, Action action) {
+      this(method, path, maxBodyBytes, DryRunOption.NONE, action);
+    }
+
     /** Creates a route with the default body size limit. */
     Command(HttpMethod method, String path, Action action) {
       this(method, path, NativeApi.MAX_BODY_BYTES, action);
+    }
+
+    Command withDryRun(DryRunOption option) {
+      return new Command(method, path, maxBodyBytes, option, action);
     }
   }
 

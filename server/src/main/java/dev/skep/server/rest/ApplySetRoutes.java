@@ -27,29 +27,31 @@ final class ApplySetRoutes {
         new Read(
             "/sets/{name}", (state, context) -> ObjectViews.of(state, set(state, context.name()))),
         new Command(
-            POST,
-            "/sets/{name}",
-            StackRoutes.MAX_APPLY_BYTES,
-            context ->
-                context
-                    .ops()
-                    .stacks()
-                    .applySet(
-                        context.name(),
-                        context.body(ApplyRequest.class),
-                        context.force(),
-                        context.ignoreBudget())),
+                POST,
+                "/sets/{name}",
+                StackRoutes.MAX_APPLY_BYTES,
+                context ->
+                    context
+                        .ops()
+                        .stacks()
+                        .applySet(
+                            context.name(),
+                            context.body(ApplyRequest.class),
+                            context.force(),
+                            context.ignoreBudget()))
+            .withDryRun(DryRunOption.BODY),
         new Command(
-            POST,
-            "/sets/{name}/removal",
-            context ->
-                context
-                    .ops()
-                    .stacks()
-                    .removeFromSet(
-                        context.name(),
-                        context.body(ApplySetDeleteRequest.class),
-                        context.force())));
+                POST,
+                "/sets/{name}/removal",
+                context ->
+                    context
+                        .ops()
+                        .stacks()
+                        .removeFromSet(
+                            context.name(),
+                            context.body(ApplySetDeleteRequest.class),
+                            context.force()))
+            .withDryRun(DryRunOption.BODY));
   }
 
   private static ApplySet set(ClusterState state, String name) {

@@ -109,8 +109,8 @@ public final class NativeApi implements AutoCloseable {
             mounted
                 .handler(largeBodies)
                 .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
-                .handler(context ->
-                    LargeBodyQueue.process(context, () -> execute(context, command.action())));
+                .handler(
+                    context -> LargeBodyQueue.process(context, () -> execute(context, command)));
         case Stream stream -> {
           if (stream.maxBodyBytes() > 0) {
             mounted.handler(BodyHandler.create(false).setBodyLimit(stream.maxBodyBytes()));
@@ -196,9 +196,13 @@ public final class NativeApi implements AutoCloseable {
     HttpExchanges.sendJson(response, HttpResponseStatus.OK.code(), json);
   }
 
-  private Future<?> execute(RoutingContext context, ApiRoute.Action action) {
+  private Future<?> execute(RoutingContext context, Command command) {
     RequestContext requestContext = request(context);
-    return onWorker(() -> action.handle(requestContext))
+    return onWorker(
+            () -> {
+              command.dryRun().check(requestContext);
+              return command.action().handle(requestContext);
+            })
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
         .compose(result -> {
           if (!(result instanceof ChangeReport report && report.dryRun())) {
@@ -211,7 +215,9 @@ public final class NativeApi implements AutoCloseable {
   }
 
   private void open(RoutingContext context, Stream stream) {
-    stream.handler().accept(request(context));
+    RequestContext request = request(context);
+    DryRunOption.NONE.check(request);
+    stream.handler().accept(request);
     if (!context.failed()) {
       auditor(context).relayed();
     }

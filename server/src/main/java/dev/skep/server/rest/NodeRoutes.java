@@ -36,8 +36,8 @@ final class NodeRoutes {
                     node(state, context, context.ref()),
                     context.self(),
                     context.alarms())),
-        new Command(PATCH, "/nodes/{ref}", NodeRoutes::update),
-        new Command(POST, "/nodes/{ref}/drain", NodeRoutes::drain),
+        new Command(PATCH, "/nodes/{ref}", NodeRoutes::update).withDryRun(DryRunOption.QUERY),
+        new Command(POST, "/nodes/{ref}/drain", NodeRoutes::drain).withDryRun(DryRunOption.QUERY),
         new Command(
             POST,
             "/nodes/{ref}/rename",

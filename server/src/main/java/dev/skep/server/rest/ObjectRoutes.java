@@ -138,19 +138,20 @@ final class ObjectRoutes {
 
   private static ApiRoute update(String path, Kind kind) {
     return new Command(
-        PATCH,
-        path,
-        MAX_PAYLOAD_BYTES,
-        context ->
-            context
-                .ops()
-                .resources()
-                .updatePayload(
-                    kind,
-                    context.ref(),
-                    context.body(PayloadView.UpdateRequest.class),
-                    context.force(),
-                    context.ignoreBudget()));
+            PATCH,
+            path,
+            MAX_PAYLOAD_BYTES,
+            context ->
+                context
+                    .ops()
+                    .resources()
+                    .updatePayload(
+                        kind,
+                        context.ref(),
+                        context.body(PayloadView.UpdateRequest.class),
+                        context.force(),
+                        context.ignoreBudget()))
+        .withDryRun(DryRunOption.BODY);
   }
 
   private static Object payloads(ClusterState state, Kind kind) {

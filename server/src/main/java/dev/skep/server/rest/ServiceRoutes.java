@@ -83,13 +83,15 @@ final class ServiceRoutes {
             "/services/{ref}/rebalance",
             (state, context) -> RebalanceViews.of(state, service(state, context))),
         new Command(
-            POST,
-            "/services/{ref}/rebalance",
-            context -> context.ops().rebalancing().rebalance(context.ref(), isDryRun(context))),
+                POST,
+                "/services/{ref}/rebalance",
+                context -> context.ops().rebalancing().rebalance(context.ref(), isDryRun(context)))
+            .withDryRun(DryRunOption.BODY),
         new Command(
-            POST,
-            "/rebalance",
-            context -> context.ops().rebalancing().rebalanceAll(isDryRun(context))),
+                POST,
+                "/rebalance",
+                context -> context.ops().rebalancing().rebalanceAll(isDryRun(context)))
+            .withDryRun(DryRunOption.BODY),
         new Read("/tasks", ServiceRoutes::tasks),
         new Read(
             "/tasks/{ref}",

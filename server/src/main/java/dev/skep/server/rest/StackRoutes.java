@@ -39,18 +39,19 @@ final class StackRoutes {
             (state, context) ->
                 context.reader().view(context.health(state), stack(state, context))),
         new Command(
-            POST,
-            "/stacks/{name}",
-            MAX_APPLY_BYTES,
-            context ->
-                context
-                    .ops()
-                    .stacks()
-                    .apply(
-                        context.name(),
-                        context.body(ApplyRequest.class),
-                        context.force(),
-                        context.ignoreBudget())),
+                POST,
+                "/stacks/{name}",
+                MAX_APPLY_BYTES,
+                context ->
+                    context
+                        .ops()
+                        .stacks()
+                        .apply(
+                            context.name(),
+                            context.body(ApplyRequest.class),
+                            context.force(),
+                            context.ignoreBudget()))
+            .withDryRun(DryRunOption.BODY),
         new Command(
             DELETE,
             "/stacks/{name}",
@@ -63,17 +64,18 @@ final class StackRoutes {
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(context.health(state), stack(state, context))),
         new Command(
-            POST,
-            "/stacks/{name}/rollback",
-            context ->
-                context
-                    .ops()
-                    .stacks()
-                    .rollback(
-                        context.name(),
-                        context.body(StackView.RollbackRequest.class),
-                        context.force(),
-                        context.ignoreBudget())),
+                POST,
+                "/stacks/{name}/rollback",
+                context ->
+                    context
+                        .ops()
+                        .stacks()
+                        .rollback(
+                            context.name(),
+                            context.body(StackView.RollbackRequest.class),
+                            context.force(),
+                            context.ignoreBudget()))
+            .withDryRun(DryRunOption.BODY),
         new Read(
             "/stacks/{name}/services",
             (state, context) ->

@@ -165,6 +165,43 @@ class NativeApiTest {
   }
 
   @Test
+  void dryRunThatTheRouteWouldIgnoreIsRejected() {
+    init();
+    apply("shop", false, "a");
+    manager.settledRevision();
+    var revision = manager.store().state().revision();
+
+    for (ApiRoute route : NativeApi.routes()) {
+      if (List.of(HttpMethod.GET, HttpMethod.HEAD).contains(route.method())) {
+        continue;
+      }
+      String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "shop");
+      List<Response> responses = new ArrayList<>();
+      for (String query : List.of("?dryRun", "?dryRun=All", "?dryRun=false&dryRun=true")) {
+        responses.add(send(route.method(), path + query, "{}"));
+      }
+      if (route instanceof ApiRoute.Command command) {
+        if (command.dryRun() != DryRunOption.QUERY) {
+          responses.add(send(route.method(), path + "?dryRun=true", "{}"));
+        }
+        if (command.dryRun() != DryRunOption.BODY) {
+          responses.add(send(route.method(), path, "{\"dryRun\": true}"));
+        }
+      }
+      assertThat(responses)
+          .as("%s %s", route.method(), path)
+          .allSatisfy(response -> {
+            assertThat(response.status()).isEqualTo(400);
+            assertThat(response.body().at("message").text()).startsWith("nothing was changed");
+          });
+    }
+    assertThat(manager.store().state().revision()).isEqualTo(revision);
+
+    String removal = "/skep/v1/stacks/shop?dryRun=false";
+    assertThat(send(HttpMethod.DELETE, removal, "{\"dryRun\": false}").status()).isEqualTo(200);
+  }
+
+  @Test
   void appliesABodyOfTheMaximumSize() {
     init();
     String request =

@@ -86,20 +86,41 @@ class OpenApiTest {
             map(methods)
                 .forEach((method, operation) -> {
                   assertThat(names.add(at(map(operation), "operationId"))).as("%s", path).isTrue();
-                  assertThat(pathParameters(map(operation)))
+                  assertThat(parameters(map(operation), "path"))
                       .as("%s %s", method, path)
                       .isEqualTo(parametersOf(path.toString()));
                 }));
   }
 
-  private List<String> pathParameters(Map<?, ?> operation) {
+  @Test
+  void routesAcceptDryRunsWhereTheyAreDocumented() {
+    for (ApiRoute route : NativeApi.routes()) {
+      String method = route.method().name().toLowerCase(Locale.ROOT);
+      assertThat(route instanceof ApiRoute.Command command ? command.dryRun() : DryRunOption.NONE)
+          .as("%s %s", method, route.path())
+          .isEqualTo(dryRunOption(map(at(document, "paths", route.path(), method))));
+    }
+  }
+
+  private DryRunOption dryRunOption(Map<?, ?> operation) {
+    if (parameters(operation, "query").contains("dryRun")) {
+      return DryRunOption.QUERY;
+    }
+    boolean inBody =
+        references(operation.get("requestBody"))
+            .map(reference -> resolve(document, reference).get("properties"))
+            .anyMatch(it -> it instanceof Map<?, ?> fields && fields.containsKey("dryRun"));
+    return inBody ? DryRunOption.BODY : DryRunOption.NONE;
+  }
+
+  private List<String> parameters(Map<?, ?> operation, String location) {
     if (!operation.containsKey("parameters")) {
       return List.of();
     }
     return ((List<?>) at(operation, "parameters"))
         .stream()
             .map(parameter -> resolve(map(parameter)))
-            .filter(parameter -> at(parameter, "in").equals("path"))
+            .filter(parameter -> at(parameter, "in").equals(location))
             .map(parameter -> at(parameter, "name").toString())
             .toList();
   }

@@ -203,7 +203,7 @@ final class HostileDeployer {
           "dry runs",
           Duration.ZERO,
           connection -> {
-            Response response = apply(connection, "shop-preview?dryRun=true", compose);
+            Response response = apply(connection, "shop-preview", compose, true);
             return response.status() == 200 || isRejected(response, "of stored data");
           });
     }
@@ -330,10 +330,16 @@ final class HostileDeployer {
   }
 
   private Response apply(RawHttp connection, String stack, String compose) throws IOException {
+    return apply(connection, stack, compose, false);
+  }
+
+  private Response apply(RawHttp connection, String stack, String compose, boolean dryRun)
+      throws IOException {
     String text = compose.replace("IMAGE", "'" + image + "'");
     Map<String, Object> file =
         Map.of("name", "stack.yml", "path", "/app/stack.yml", "text", text, "named", true);
-    String body = ApiCodec.encode(Map.of("files", List.of(file), "directory", "/app"));
+    String body =
+        ApiCodec.encode(Map.of("files", List.of(file), "directory", "/app", "dryRun", dryRun));
     return call(connection, "POST /skep/v1/stacks/" + stack, body);
   }
 
