@@ -1,17 +1,24 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.wire.codec.ApiCodec;
+import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpMethod;
 import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a request in which a route accepts {@code dryRun}. The API ignores unknown parameters
- * and fields, but ignoring this one would make a change that the client only wanted to preview.
+ * and fields, but ignoring this one, in any spelling, would make a change that the client only
+ * wanted to preview.
  */
 enum DryRunOption {
   NONE("this route does not support dry runs"),
   QUERY("to request a dry run on this route, use only the query parameter dryRun=true"),
   BODY("to request a dry run on this route, use only \"dryRun\": true in the request body");
 
+  private static final String NAME = "dryRun";
+  private static final Pattern SPELLINGS = Pattern.compile("(?i)dry[-_]?run");
   private static final List<HttpMethod> READS = List.of(HttpMethod.GET, HttpMethod.HEAD);
 
   private final String advice;
@@ -19,9 +26,6 @@ enum DryRunOption {
   DryRunOption(String advice) {
     this.advice = advice;
   }
-
-  /** The field that any request body may contain. */
-  record Field(boolean dryRun) {}
 
   /**
    * Checks that the route would not ignore a request for a dry run.
@@ -36,17 +40,29 @@ enum DryRunOption {
   }
 
   private boolean isIgnoredInQuery(RequestContext context) {
-    List<String> values = context.routing().queryParam("dryRun");
-    return !values.stream().allMatch("false"::equalsIgnoreCase)
-        && !(this == QUERY && values.stream().allMatch("true"::equalsIgnoreCase));
+    MultiMap query = context.routing().queryParams();
+    return query.names().stream()
+        .filter(SPELLINGS.asMatchPredicate())
+        .anyMatch(name -> {
+          List<String> values = query.getAll(name);
+          boolean supported = this == QUERY && name.equalsIgnoreCase(NAME);
+          return !values.stream().allMatch("false"::equalsIgnoreCase)
+              && !(supported && values.stream().allMatch("true"::equalsIgnoreCase));
+        });
   }
 
+  /** A body that mentions a dry run must be JSON, even if the route does not read it. */
   private boolean isIgnoredInBody(RequestContext context) {
-    if (this == BODY) {
-      return false;
+    @Nullable String text = context.routing().body().asString();
+    try {
+      return text != null
+          && SPELLINGS.matcher(text).find()
+          && ApiCodec.setsFlag(
+              text,
+              name -> SPELLINGS.matcher(name).matches() && !(this == BODY && name.equals(NAME)));
+    } catch (IllegalArgumentException e) {
+      throw ApiException.invalid(
+          "nothing was changed: request body is not a JSON object: " + e.getMessage());
     }
-    // Not every body is a JSON object, so only one that mentions the field is decoded.
-    String text = context.routing().body().asString();
-    return text != null && text.contains("\"dryRun\"") && context.body(Field.class).dryRun();
   }
 }

@@ -177,10 +177,15 @@ class NativeApiTest {
       }
       String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "shop");
       List<Response> responses = new ArrayList<>();
-      for (String query : List.of("?dryRun", "?dryRun=All", "?dryRun=false&dryRun=true")) {
-        responses.add(send(route.method(), path + query, "{}"));
+      for (String query :
+          List.of("dryRun", "dryRun=All", "dryRun=false&dryRun=true", "dry-run=true")) {
+        responses.add(send(route.method(), path + "?" + query, "{}"));
       }
       if (route instanceof ApiRoute.Command command) {
+        for (String body :
+            List.of("{\"a\": [{}], \"dry_run\": 1}", "{dryRun: true}", "dryRun=true")) {
+          responses.add(send(route.method(), path, body));
+        }
         if (command.dryRun() != DryRunOption.QUERY) {
           responses.add(send(route.method(), path + "?dryRun=true", "{}"));
         }
@@ -198,7 +203,8 @@ class NativeApiTest {
     assertThat(manager.store().state().revision()).isEqualTo(revision);
 
     String removal = "/skep/v1/stacks/shop?dryRun=false";
-    assertThat(send(HttpMethod.DELETE, removal, "{\"dryRun\": false}").status()).isEqualTo(200);
+    String unrelated = "{\"dryRun\": false, \"environment\": {\"DRY_RUN\": \"1\"}}";
+    assertThat(send(HttpMethod.DELETE, removal, unrelated).status()).isEqualTo(200);
   }
 
   @Test

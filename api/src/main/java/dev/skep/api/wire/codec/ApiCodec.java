@@ -3,9 +3,12 @@ package dev.skep.api.wire.codec;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.ValueInstantiationException;
@@ -58,6 +61,33 @@ public final class ApiCodec {
    */
   public static <T extends Record> T decodeUntrusted(String json, Class<T> type) {
     return UntrustedValues.requireValid(decode(json, type));
+  }
+
+  /**
+   * Returns whether a JSON object sets a top-level field to anything but {@code false}. Values are
+   * skipped, so a large document needs no additional memory.
+   *
+   * @param name selects the field by its name
+   * @throws IllegalArgumentException if the string is not one JSON object. The message does not
+   *     quote the input.
+   */
+  public static boolean setsFlag(String json, Predicate<String> name) {
+    try (JsonParser parser = Mappers.JSON.createParser(json)) {
+      boolean set = false;
+      if (parser.nextToken() == JsonToken.START_OBJECT) {
+        while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
+          boolean selected = name.test(parser.currentName());
+          set |= parser.nextToken() != JsonToken.VALUE_FALSE && selected;
+          parser.skipChildren();
+        }
+        if (parser.nextToken() == null) {
+          return set;
+        }
+      }
+    } catch (JacksonException e) {
+      throw new IllegalArgumentException(describeError(e));
+    }
+    throw new IllegalArgumentException("at the top level: expected one object");
   }
 
   private static String describeError(JacksonException failure) {

@@ -34,8 +34,8 @@ import java.util.random.RandomGenerator;
  * non-blocking.
  */
 public final class ClusterAccess implements Decryptor {
-  /** Maximum number of one deployer's waiting changes, which equals its connection limit. */
-  private static final int MAX_QUEUED_CHANGES = 1_024;
+  /** Maximum number of one deployer's waiting requests, which equals its connection limit. */
+  private static final int MAX_QUEUED_REQUESTS = 1_024;
 
   private final SerialQueue<Access> deployers;
   private final Store store;
@@ -59,7 +59,7 @@ public final class ClusterAccess implements Decryptor {
         clock,
         random,
         new PolicySchemas(),
-        new SerialQueue<>(MAX_QUEUED_CHANGES),
+        new SerialQueue<>(MAX_QUEUED_REQUESTS),
         OptionalLong.empty());
   }
 
@@ -139,7 +139,7 @@ public final class ClusterAccess implements Decryptor {
             .submit(access, operation)
             .orElseGet(() ->
                 CompletableFuture.failedStage(
-                    Rejection.temporary("too many of your changes are waiting; try again later")));
+                    Rejection.temporary("too many of your requests are waiting; try again later")));
   }
 
   /**

@@ -235,16 +235,21 @@ public record ChangeRequest(
    */
   public CompletionStage<ChangeReport> commitOrPreview(
       boolean dryRun, AdmissionFunction admission, List<Problem> warnings) {
-    if (!dryRun) {
-      return commit(admission, result -> warnings);
-    }
-    // Parallel admissions would let one deployer occupy all processors. Its next request does not
-    // wait for the prediction of tasks, which has its own queue.
-    return cluster
-        .serialize(
-            principal.access(),
-            () -> cluster.store().latest().thenApply(state -> preview(state, admission, warnings)))
-        .thenCompose(Function.identity());
+    return dryRun
+        ? evaluate(state -> preview(state, admission, warnings))
+        : commit(admission, result -> warnings);
+  }
+
+  /**
+   * Runs a computation on the latest state, and commits nothing. It takes its turn among a
+   * deployer's changes, so that parallel requests can neither occupy all processors nor fill the
+   * queue of task predictions.
+   *
+   * @param computation must not wait for another request of the same deployer
+   */
+  public <T> CompletionStage<T> evaluate(Function<ClusterState, CompletionStage<T>> computation) {
+    return cluster.serialize(
+        principal.access(), () -> cluster.store().latest().thenCompose(computation));
   }
 
   private CompletionStage<ChangeReport> preview(

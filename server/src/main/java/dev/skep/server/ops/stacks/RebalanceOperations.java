@@ -13,6 +13,7 @@ import dev.skep.server.ops.access.ChangeRequest;
 import dev.skep.server.ops.view.RebalanceViews;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -52,18 +53,18 @@ public final class RebalanceOperations {
 
   private static CompletionStage<RebalanceView.StartResponse> start(
       ChangeRequest change, boolean dryRun, Function<ClusterState, List<Service>> selection) {
-    CompletionStage<ClusterState> result =
-        dryRun
-            ? change.cluster().store().latest()
-            : change
-                .submit((state, request) ->
-                    RebalanceAdmission.start(request, uneven(state, selection.apply(state))))
-                .thenApply(submitted -> submitted.committed().state());
-    return result.thenApply(state ->
-        new RebalanceView.StartResponse(
-            selection.apply(state).stream()
-                .map(service -> RebalanceViews.of(state, service))
-                .toList()));
+    Function<ClusterState, RebalanceView.StartResponse> plan =
+        state ->
+            new RebalanceView.StartResponse(
+                selection.apply(state).stream()
+                    .map(service -> RebalanceViews.of(state, service))
+                    .toList());
+    return dryRun
+        ? change.evaluate(plan.andThen(CompletableFuture::completedStage))
+        : change
+            .submit((state, request) ->
+                RebalanceAdmission.start(request, uneven(state, selection.apply(state))))
+            .thenApply(submitted -> plan.apply(submitted.committed().state()));
   }
 
   private static List<Service> uneven(ClusterState state, List<Service> services) {

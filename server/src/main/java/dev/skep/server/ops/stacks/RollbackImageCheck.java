@@ -10,11 +10,11 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.store.Store;
 import dev.skep.api.value.PushedImage;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.image.ClusterImages;
 import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.ops.access.ChangeRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -37,10 +37,9 @@ public record RollbackImageCheck(ImageConnector connector) {
   private static final Logger LOG = LoggerFactory.getLogger(RollbackImageCheck.class);
 
   /** Returns the rollback with a warning for each image that is lost or could not be checked. */
-  CompletionStage<AdmissionFunction> addTo(Store store, AdmissionFunction rollback) {
-    return store
-        .latest()
-        .thenCompose(state ->
+  CompletionStage<AdmissionFunction> addTo(ChangeRequest change, AdmissionFunction rollback) {
+    return change
+        .evaluate(state ->
             CompletableFuture.supplyAsync(
                     () -> Optional.of(lostImages(state, rollback)), Thread::startVirtualThread)
                 .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -194,7 +194,7 @@ public final class ServiceOperations {
         authorizer.changeStacks().withForce(force).withIgnoreBudget(ignoreBudget);
     return imageCheck
         .addTo(
-            change.cluster().store(),
+            change,
             ImpactReview.withDriftCheck(
                 (state, request) -> ServiceAdmission.rollback(state, request, ref)))
         .thenCompose(rollback -> change.commit(change.forManaged(Kind.SERVICE, ref, rollback)));
@@ -324,7 +324,7 @@ public final class ServiceOperations {
                         ServiceAdmission.updateOrTouch(
                             state, request, ref, edit.get().apply(state))))
             : imageCheck.addTo(
-                change.cluster().store(),
+                change,
                 keepingVolumes(
                     "'skep service rollback --force " + ref + "'",
                     (state, request) -> ServiceAdmission.rollback(state, request, ref)));

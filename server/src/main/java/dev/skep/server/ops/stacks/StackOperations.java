@@ -91,9 +91,7 @@ public final class StackOperations {
     ChangeRequest change =
         authorizer.changeStack(stack).withForce(force).withIgnoreBudget(ignoreBudget);
     return imageCheck
-        .addTo(
-            change.cluster().store(),
-            (state, request) -> StackAdmission.rollback(state, request, stack, revision))
+        .addTo(change, (state, request) -> StackAdmission.rollback(state, request, stack, revision))
         .thenCompose(rollback -> change.commitOrPreview(body.dryRun(), rollback, List.of()));
   }
 

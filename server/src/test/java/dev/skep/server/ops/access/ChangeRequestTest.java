@@ -57,15 +57,31 @@ class ChangeRequestTest {
     assertThat(first).succeedsWithin(Duration.ofMinutes(1));
   }
 
+  @Test
+  void requestsWaitUntilTheAsynchronousPartOfAnEvaluationEnds() {
+    ChangeRequest change = request(deployer("shop"));
+    var prediction = new CompletableFuture<Void>();
+    var first = change.evaluate(_ -> prediction).toCompletableFuture();
+
+    var apply = dryRun(deployer("shop"), () -> {});
+    var plan = change.evaluate(CompletableFuture::completedStage).toCompletableFuture();
+    assertThat(List.of(first, apply, plan)).noneMatch(CompletableFuture::isDone);
+
+    prediction.complete(null);
+    assertThat(CompletableFuture.allOf(first, apply, plan)).succeedsWithin(Duration.ofMinutes(1));
+  }
+
+  private ChangeRequest request(Access access) {
+    return ChangeRequest.of(cluster, new Principal("ci", access, ""), new AuditNotes());
+  }
+
   private CompletableFuture<ChangeReport> dryRun(Access access, Runnable duringAdmission) {
     AdmissionFunction admission =
         (_, request) -> {
           duringAdmission.run();
           return new AdmittedRequest(Transaction.of(request.transaction(), List.of()), List.of());
         };
-    return ChangeRequest.of(cluster, new Principal("ci", access, ""), new AuditNotes())
-        .commitOrPreview(true, admission, List.of())
-        .toCompletableFuture();
+    return request(access).commitOrPreview(true, admission, List.of()).toCompletableFuture();
   }
 
   private static Access deployer(String stack) {
