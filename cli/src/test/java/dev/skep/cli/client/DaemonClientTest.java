@@ -63,7 +63,7 @@ class DaemonClientTest {
     ServiceView.ScaleResponse scaled =
         client.post(
             "/services/" + DaemonClient.encode("a b/c") + "/scale",
-            new ServiceView.ScaleRequest(3),
+            new ServiceView.ScaleRequest(3L),
             ServiceView.ScaleResponse.class);
     assertThat(scaled.replicas()).isEqualTo(3);
     assertThat(fakeDaemon.requests())
@@ -78,7 +78,7 @@ class DaemonClientTest {
         "{\"code\":\"invalid-manifest\",\"message\":\"bad\",\"problems\":[{\"file\":\"a.yml\","
             + "\"line\":3,\"column\":5,\"severity\":\"error\",\"message\":\"m\"}]}");
     assertThatExceptionOfType(DaemonException.class)
-        .isThrownBy(() -> client.post("/stacks/x", new ServiceView.ScaleRequest(1)))
+        .isThrownBy(() -> client.post("/stacks/x", new ServiceView.ScaleRequest(1L)))
         .satisfies(e -> {
           assertThat(e.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
           assertThat(e.error().problems()).singleElement().extracting("line").isEqualTo(3);

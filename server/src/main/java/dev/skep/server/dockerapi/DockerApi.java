@@ -8,6 +8,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.engineproxy.EngineRelay;
 import dev.skep.server.http.Authentication;
+import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.http.LargeBodyQueue;
 import dev.skep.server.http.RequestAuditor;
 import dev.skep.server.httpclient.BufferedResponse;
@@ -219,12 +220,12 @@ public final class DockerApi implements AutoCloseable {
    * exception.
    */
   private void handleFailure(RoutingContext context) {
-    Throwable failure = context.failure();
     fail(
         context,
         context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()
             ? new DockerException(context.statusCode(), "request body is too large")
-            : failure == null ? DockerException.invalid("malformed request") : failure);
+            : HttpExchanges.handlerFailure(context)
+                .orElseGet(() -> DockerException.invalid("malformed request")));
   }
 
   private void events(RoutingContext context) {

@@ -31,7 +31,7 @@ sealed interface ApiRoute {
    * A route that performs an action.
    *
    * @param maxBodyBytes the maximum request body size; larger bodies are rejected without being
-   *     read
+   *     read. It is 0 if the action does not read the body, which then must not set a field.
    * @param dryRun where the action reads the request for a dry run
    */
   record Command(
@@ -42,9 +42,18 @@ sealed interface ApiRoute {
       this(method, path, maxBodyBytes, DryRunOption.NONE, action);
     }
 
-    /** Creates a route with the default body size limit. */
+    /** Creates a route that does not read the body. */
     Command(HttpMethod method, String path, Action action) {
-      this(method, path, NativeApi.MAX_BODY_BYTES, action);
+      this(method, path, 0, action);
+    }
+
+    boolean readsBody() {
+      return maxBodyBytes > 0;
+    }
+
+    /** Returns the size limit, which permits an empty object even if the body is not read. */
+    long bodyLimit() {
+      return readsBody() ? maxBodyBytes : NativeApi.MAX_BODY_BYTES;
     }
 
     Command withDryRun(DryRunOption option) {

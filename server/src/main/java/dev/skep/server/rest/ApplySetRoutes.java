@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.admission.decision.ObjectLookup;
@@ -43,6 +44,7 @@ final class ApplySetRoutes {
         new Command(
                 POST,
                 "/sets/{name}/removal",
+                MAX_BODY_BYTES,
                 context ->
                     context
                         .ops()

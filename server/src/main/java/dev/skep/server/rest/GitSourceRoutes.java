@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -63,6 +64,7 @@ final class GitSourceRoutes {
         new Command(
             POST,
             "/decryption-keys",
+            MAX_BODY_BYTES,
             context ->
                 context.ops().keys().create(context.body(DecryptionKeyView.CreateRequest.class))),
         new Command(

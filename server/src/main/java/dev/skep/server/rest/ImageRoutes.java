@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ImageCheckRequest;
@@ -55,6 +57,7 @@ final class ImageRoutes {
         new Command(
             HttpMethod.POST,
             "/images/check",
+            MAX_BODY_BYTES,
             context -> context.ops().images().check(context.body(ImageCheckRequest.class))),
         new Stream(
             HttpMethod.PUT,
@@ -76,6 +79,7 @@ final class ImageRoutes {
         new Command(
             HttpMethod.POST,
             "/node/images/query",
+            MAX_BODY_BYTES,
             context -> local(context, store -> store.query(context.body(LayerQuery.class)))),
         new Stream(HttpMethod.GET, "/node/images/blobs/{digest}", ImageRoutes::sendBlob),
         new Stream(
@@ -92,16 +96,19 @@ final class ImageRoutes {
         action(
             HttpMethod.POST,
             "/node/images/blobs/{digest}/verify",
+            0,
             (context, store) -> store.verify(context.pathParam("digest"))),
         action(
             HttpMethod.PUT,
             "/node/images",
+            MAX_BODY_BYTES,
             (context, store) -> store.commit(context.body(Image.class), client(context))),
         action(
             HttpMethod.POST,
             "/node/images/remove",
+            MAX_BODY_BYTES,
             (context, store) -> store.remove(context.body(Image.class))),
-        action(HttpMethod.POST, "/node/images/maintain", (_, store) -> store.maintain()),
+        action(HttpMethod.POST, "/node/images/maintain", 0, (_, store) -> store.maintain()),
         transfer(
             "/node/images/send",
             (node, body) -> {
@@ -150,10 +157,12 @@ final class ImageRoutes {
     void run(RequestContext context, LayerStore store) throws IOException;
   }
 
-  private static Command action(HttpMethod method, String path, StoreAction action) {
+  private static Command action(
+      HttpMethod method, String path, long maxBodyBytes, StoreAction action) {
     return new Command(
         method,
         path,
+        maxBodyBytes,
         context ->
             local(
                 context,

@@ -20,7 +20,9 @@ import dev.skep.server.rest.ApiRoute.Read;
 import dev.skep.server.rest.ApiRoute.Stream;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
 
 /** The daemon's native HTTP API. */
 public final class NativeApi implements AutoCloseable {
@@ -44,6 +47,10 @@ public final class NativeApi implements AutoCloseable {
 
   /** Default limit for request bodies. It is ample for any request that does not contain files. */
   static final long MAX_BODY_BYTES = 64 * 1024;
+
+  private static final Pattern FORM_TYPE = Pattern.compile("(?i)multipart/|form-urlencoded");
+
+  private record NoFields() {}
 
   private final Vertx vertx;
   private final Operations.Factory operations;
@@ -98,6 +105,7 @@ public final class NativeApi implements AutoCloseable {
   public Router router() {
     Router api = Router.router(vertx);
     api.route().handler(Authentication::requireAccess);
+    api.route().handler(NativeApi::ignoreFormType);
     LargeBodyQueue largeBodies = new LargeBodyQueue();
     for (ApiRoute route : routes()) {
       var mounted =
@@ -108,7 +116,7 @@ public final class NativeApi implements AutoCloseable {
         case Command command ->
             mounted
                 .handler(largeBodies)
-                .handler(BodyHandler.create(false).setBodyLimit(command.maxBodyBytes()))
+                .handler(BodyHandler.create(false).setBodyLimit(command.bodyLimit()))
                 .handler(
                     context -> LargeBodyQueue.process(context, () -> execute(context, command)));
         case Stream stream -> {
@@ -120,9 +128,22 @@ public final class NativeApi implements AutoCloseable {
       }
     }
     api.route().handler(this::noSuchRoute);
+    api.errorHandler(HttpResponseStatus.BAD_REQUEST.code(), it -> fail(it, malformed()));
     Router router = Router.router(vertx);
     router.route(PREFIX + "/*").subRouter(api);
     return router;
+  }
+
+  /**
+   * Keeps the router from decoding or discarding a body as a form. The API has no forms, and {@code
+   * curl -d} sends JSON with the type of one.
+   */
+  private static void ignoreFormType(RoutingContext context) {
+    MultiMap headers = context.request().headers();
+    if (FORM_TYPE.matcher(String.valueOf(headers.get(HttpHeaders.CONTENT_TYPE))).find()) {
+      headers.remove(HttpHeaders.CONTENT_TYPE);
+    }
+    context.next();
   }
 
   /**
@@ -201,6 +222,9 @@ public final class NativeApi implements AutoCloseable {
     return onWorker(
             () -> {
               command.dryRun().check(requestContext);
+              if (!command.readsBody()) {
+                requestContext.body(NoFields.class);
+              }
               return command.action().handle(requestContext);
             })
         .compose(stage -> Future.fromCompletionStage(stage, vertx.getOrCreateContext()))
@@ -232,19 +256,20 @@ public final class NativeApi implements AutoCloseable {
    * status code but no exception.
    */
   private void handleFailure(RoutingContext context, ApiRoute route) {
-    Throwable failure = context.failure();
     if (context.statusCode() == HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE.code()) {
       String message =
           "request body is too large for this route"
               + (route instanceof Command command
-                  ? "; the limit is " + Quantities.bytes(command.maxBodyBytes())
+                  ? "; the limit is " + Quantities.bytes(command.bodyLimit())
                   : "");
       fail(context, new ApiException(context.statusCode(), ErrorResponse.TOO_LARGE, message));
-    } else if (failure == null) {
-      fail(context, ApiException.invalid("request rejected with status " + context.statusCode()));
     } else {
-      fail(context, failure);
+      fail(context, HttpExchanges.handlerFailure(context).orElseGet(NativeApi::malformed));
     }
+  }
+
+  private static ApiException malformed() {
+    return ApiException.invalid("malformed request: check the encoding of the URL and the body");
   }
 
   /** Sends the error response that {@link ApiErrors} defines for the failure. */

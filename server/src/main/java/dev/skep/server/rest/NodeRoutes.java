@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -36,11 +37,14 @@ final class NodeRoutes {
                     node(state, context, context.ref()),
                     context.self(),
                     context.alarms())),
-        new Command(PATCH, "/nodes/{ref}", NodeRoutes::update).withDryRun(DryRunOption.QUERY),
-        new Command(POST, "/nodes/{ref}/drain", NodeRoutes::drain).withDryRun(DryRunOption.QUERY),
+        new Command(PATCH, "/nodes/{ref}", MAX_BODY_BYTES, NodeRoutes::update)
+            .withDryRun(DryRunOption.QUERY),
+        new Command(POST, "/nodes/{ref}/drain", MAX_BODY_BYTES, NodeRoutes::drain)
+            .withDryRun(DryRunOption.QUERY),
         new Command(
             POST,
             "/nodes/{ref}/rename",
+            MAX_BODY_BYTES,
             context ->
                 context
                     .ops()

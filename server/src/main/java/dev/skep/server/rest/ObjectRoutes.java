@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -48,7 +49,7 @@ final class ObjectRoutes {
         new Read(
             "/networks/{ref}",
             (state, context) -> ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
-        new Command(POST, "/networks", ObjectRoutes::createNetwork),
+        new Command(POST, "/networks", MAX_BODY_BYTES, ObjectRoutes::createNetwork),
         remove("/networks/{ref}", Kind.NETWORK),
         new Read("/secrets", (state, context) -> payloads(state, Kind.SECRET)),
         new Read(
@@ -107,6 +108,7 @@ final class ObjectRoutes {
         new Command(
             POST,
             "/registries",
+            MAX_BODY_BYTES,
             context ->
                 context
                     .ops()

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -45,6 +46,7 @@ final class ProxyRoutes {
         new Command(
             POST,
             "/routes/{host}/suspend",
+            MAX_BODY_BYTES,
             context ->
                 context
                     .ops()

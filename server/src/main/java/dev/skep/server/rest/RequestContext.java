@@ -14,6 +14,8 @@ import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.view.Redaction;
 import io.vertx.ext.web.RoutingContext;
+import java.nio.charset.IllegalCharsetNameException;
+import java.nio.charset.UnsupportedCharsetException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -130,9 +132,20 @@ record RequestContext(
 
   /** Decodes the JSON request body into a record. */
   <T extends Record> T body(Class<T> type) {
-    @Nullable String text = routing.body().asString();
+    return parseBody(json -> ApiCodec.decodeRequest(json, type));
+  }
+
+  /**
+   * Applies a parser to the request body. A missing body counts as an empty object.
+   *
+   * @param parser throws {@link IllegalArgumentException} for an invalid body
+   */
+  <T> T parseBody(Function<String, T> parser) {
     try {
-      return ApiCodec.decode(text == null || text.isBlank() ? "{}" : text, type);
+      @Nullable String text = routing.body().asString();
+      return parser.apply(text == null || text.isBlank() ? "{}" : text);
+    } catch (UnsupportedCharsetException | IllegalCharsetNameException e) {
+      throw ApiException.invalid("the Content-Type header has an unknown charset; use UTF-8");
     } catch (IllegalArgumentException e) {
       throw ApiException.invalid(
           "request body does not match the schema in skep.yaml: " + e.getMessage());

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.PATCH;
@@ -59,7 +60,7 @@ final class ServiceRoutes {
         new Read(
             "/services/{ref}/placement",
             (state, context) -> PlacementViews.of(state, service(state, context))),
-        new Command(POST, "/services/{ref}/scale", ServiceRoutes::scale),
+        new Command(POST, "/services/{ref}/scale", MAX_BODY_BYTES, ServiceRoutes::scale),
         new Command(
             POST,
             "/services/{ref}/rollback",
@@ -85,11 +86,13 @@ final class ServiceRoutes {
         new Command(
                 POST,
                 "/services/{ref}/rebalance",
+                MAX_BODY_BYTES,
                 context -> context.ops().rebalancing().rebalance(context.ref(), isDryRun(context)))
             .withDryRun(DryRunOption.BODY),
         new Command(
                 POST,
                 "/rebalance",
+                MAX_BODY_BYTES,
                 context -> context.ops().rebalancing().rebalanceAll(isDryRun(context)))
             .withDryRun(DryRunOption.BODY),
         new Read("/tasks", ServiceRoutes::tasks),

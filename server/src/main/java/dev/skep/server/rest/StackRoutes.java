@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -66,6 +67,7 @@ final class StackRoutes {
         new Command(
                 POST,
                 "/stacks/{name}/rollback",
+                MAX_BODY_BYTES,
                 context ->
                     context
                         .ops()

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -49,9 +50,9 @@ final class SwarmRoutes {
             GET,
             "/whoami",
             context -> CompletableFuture.completedStage(context.ops().swarm().identity())),
-        new Command(POST, "/swarm/init", SwarmRoutes::init),
-        new Command(POST, "/swarm/join", SwarmRoutes::join),
-        new Command(POST, "/swarm/update", SwarmRoutes::update),
+        new Command(POST, "/swarm/init", MAX_BODY_BYTES, SwarmRoutes::init),
+        new Command(POST, "/swarm/join", MAX_BODY_BYTES, SwarmRoutes::join),
+        new Command(POST, "/swarm/update", MAX_BODY_BYTES, SwarmRoutes::update),
         new Command(GET, "/swarm/dashboard", context -> context.ops().status().ofDashboard()),
         new Read("/cluster/version", (state, _) -> InfoViews.versions(state)),
         new Command(POST, "/cluster/finalize", context -> context.ops().nodes().finalizeUpgrade()),
@@ -59,14 +60,15 @@ final class SwarmRoutes {
         new Command(
             POST,
             "/swarm/ca/rotate",
+            MAX_BODY_BYTES,
             context -> context.ops().ca().rotate(context.body(CaView.RotateRequest.class))),
         new Command(POST, "/swarm/ca/finish", context -> context.ops().ca().finish()),
         new Command(
             POST,
             "/swarm/ca/recover",
             context -> CompletableFuture.completedStage(context.ops().ca().recover())),
-        new Command(POST, "/swarm/leave", SwarmRoutes::leave),
-        new Command(POST, "/swarm/reconnect", SwarmRoutes::reconnect),
+        new Command(POST, "/swarm/leave", MAX_BODY_BYTES, SwarmRoutes::leave),
+        new Command(POST, "/swarm/reconnect", MAX_BODY_BYTES, SwarmRoutes::reconnect),
         new Command(
             POST,
             "/swarm/start-pinned",
@@ -77,10 +79,14 @@ final class SwarmRoutes {
         new Command(
             POST,
             "/swarm/unlock",
+            MAX_BODY_BYTES,
             context -> autolock(context).unlock(unlockKey(context)).thenApply(_ -> Map.of())),
         new Command(GET, "/swarm/unlock-key", context -> autolock(context).key()),
         new Command(
-            POST, "/swarm/unlock-key", context -> autolock(context).setKey(unlockKey(context))),
+            POST,
+            "/swarm/unlock-key",
+            MAX_BODY_BYTES,
+            context -> autolock(context).setKey(unlockKey(context))),
         new Command(DELETE, "/swarm/unlock-key", context -> autolock(context).disable()),
         new Command(
             GET,
@@ -89,6 +95,7 @@ final class SwarmRoutes {
         new Command(
             POST,
             "/swarm/join-token",
+            MAX_BODY_BYTES,
             context -> token(context, context.body(JoinToken.RotateRequest.class).role(), true)));
   }
 

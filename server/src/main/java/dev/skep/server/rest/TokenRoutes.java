@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -18,6 +19,7 @@ final class TokenRoutes {
         new Command(
             POST,
             "/tokens",
+            MAX_BODY_BYTES,
             context -> context.ops().tokens().create(context.body(TokenView.CreateRequest.class))),
         new Command(POST, "/logout", context -> context.ops().tokens().logOut()),
         new Command(

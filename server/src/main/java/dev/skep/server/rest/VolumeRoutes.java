@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -32,14 +33,14 @@ final class VolumeRoutes {
             GET,
             "/volumes/{name}/move",
             context -> volumes(context).moveStatus(context.name(), context.isSet("local"))),
-        new Command(POST, "/volumes/{name}/move", VolumeRoutes::move),
+        new Command(POST, "/volumes/{name}/move", MAX_BODY_BYTES, VolumeRoutes::move),
         new Command(
             DELETE, "/volumes/{name}/move", context -> volumes(context).cancelMove(context.name())),
         new Command(
             GET,
             "/volumes/{name}/failover",
             context -> volumes(context).failovers().preview(context.name())),
-        new Command(POST, "/volumes/{name}/failover", VolumeRoutes::failover),
+        new Command(POST, "/volumes/{name}/failover", MAX_BODY_BYTES, VolumeRoutes::failover),
         new Command(
             POST,
             "/volumes/{name}/switchover",

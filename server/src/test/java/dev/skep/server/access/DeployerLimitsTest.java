@@ -519,8 +519,9 @@ class DeployerLimitsTest {
   void objectWithAStackLabelCanBeRemovedIfTheStackDoesNotDeclareIt(String kind) {
     String body =
         """
-        {"name":"shop_extra","content":"YQ==","labels":{"com.docker.stack.namespace":"shop"}}\
-        """;
+        {"name":"shop_extra","content":"%s","labels":{"com.docker.stack.namespace":"shop"}}\
+        """
+            .formatted(kind.equals("networks") ? "" : "YQ==");
     cluster.require(SHOP_DEPLOYER, "POST /skep/v1/" + kind, body);
 
     cluster.require(SHOP_DEPLOYER, "DELETE /skep/v1/%1$s/shop_extra".formatted(kind), "");

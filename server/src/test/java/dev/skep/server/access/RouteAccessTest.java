@@ -177,11 +177,12 @@ class RouteAccessTest {
       cluster.apply("shop", STACK.formatted(updates++));
       String spare =
           """
-          {"name":"shop-tools_spare","content":"YQ==",\
+          {"name":"shop-tools_spare","content":"%s",\
           "labels":{"com.docker.stack.namespace":"shop-tools"}}\
           """;
       for (String kind : List.of("networks", "secrets", "configs")) {
-        cluster.send(Access.ADMIN, "POST /skep/v1/" + kind, spare);
+        String content = kind.equals("networks") ? "" : "YQ==";
+        cluster.send(Access.ADMIN, "POST /skep/v1/" + kind, spare.formatted(content));
       }
       changed = false;
     }

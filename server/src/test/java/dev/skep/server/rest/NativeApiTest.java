@@ -46,6 +46,8 @@ class NativeApiTest {
       "version: \"3.8\"\nservices: {web: {image: web:1, secrets: [key]}}\n"
           + "secrets: {key: {file: /etc/key}}\n";
 
+  private static final String CURL_TYPE = "application/x-www-form-urlencoded";
+
   @TempDir private Path files;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
 
@@ -72,8 +74,13 @@ class NativeApiTest {
   private record Response(int status, String revision, Tree body) {}
 
   private Response send(HttpMethod method, String path, String body) {
+    return send(method, path, "application/json", body);
+  }
+
+  private Response send(HttpMethod method, String path, String contentType, String body) {
     RequestOptions options =
         new RequestOptions()
+            .putHeader("Content-Type", contentType)
             .setServer(SocketAddress.domainSocketAddress(files.resolve("skep.sock").toString()))
             .setHost("skepd")
             .setMethod(method)
@@ -178,13 +185,28 @@ class NativeApiTest {
       String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "shop");
       List<Response> responses = new ArrayList<>();
       for (String query :
-          List.of("dryRun", "dryRun=All", "dryRun=false&dryRun=true", "dry-run=true")) {
+          List.of(
+              "dryRun",
+              "dryRun=All",
+              "dryRun=false&dryRun=true",
+              "dry-run=true",
+              "force=true?dryRun=true",
+              "dryRun%5B%5D=true")) {
         responses.add(send(route.method(), path + "?" + query, "{}"));
       }
       if (route instanceof ApiRoute.Command command) {
         for (String body :
-            List.of("{\"a\": [{}], \"dry_run\": 1}", "{dryRun: true}", "dryRun=true")) {
+            List.of(
+                "{\"a\": [{}], \"dry_run\": 1}",
+                "{\"dryRun\": \"\"}",
+                "{\"dryRun\": true, \"dryRun\": false}")) {
           responses.add(send(route.method(), path, body));
+        }
+        for (String type :
+            List.of("multipart/form-data; boundary=x", CURL_TYPE, "text/plain; charset=x")) {
+          assertThat(send(route.method(), path, type, "dryRun=true").body().at("message").text())
+              .as("%s %s", route.method(), path)
+              .containsAnyOf("invalid JSON", "unknown charset");
         }
         if (command.dryRun() != DryRunOption.QUERY) {
           responses.add(send(route.method(), path + "?dryRun=true", "{}"));
@@ -203,8 +225,55 @@ class NativeApiTest {
     assertThat(manager.store().state().revision()).isEqualTo(revision);
 
     String removal = "/skep/v1/stacks/shop?dryRun=false";
-    String unrelated = "{\"dryRun\": false, \"environment\": {\"DRY_RUN\": \"1\"}}";
-    assertThat(send(HttpMethod.DELETE, removal, unrelated).status()).isEqualTo(200);
+    String turnedOff = "{\"dryRun\": false, \"dry_run\": null}";
+    assertThat(send(HttpMethod.DELETE, removal, turnedOff).status()).isEqualTo(200);
+  }
+
+  @Test
+  void requestThatWouldBeMisreadIsRejected() {
+    init();
+    apply("shop", false, "a");
+    var revision = manager.settledRevision();
+
+    String scale = "/services/shop_web/scale";
+    assertRejected(scale, "", "replicas is required");
+    assertRejected(scale, "{\"replicas\": null}", "replicas is required");
+    assertRejected(scale, "{\"replicas\": 2, \"max\": 5}", "at max: unknown field");
+    assertRejected(scale + "?force=%zz", "{\"replicas\": 2}", "malformed request");
+    assertRejected("/stacks/shop/rollback", "{\"revision\": 1}", "the fields are to, dryRun");
+    assertRejected("/services/shop_web/rollback", "{\"to\": 1}", "expected no fields");
+    assertRejected("/tokens", "{\"ttl\": 60, \"name\": \"a\", \"role\": \"viewer\"}", "at ttl");
+    assertRejected("/stacks/shop", "{\"files\": [{\"tags\": [0]}]}", "at files[0].tags");
+    assertThat(manager.settledRevision()).isEqualTo(revision);
+  }
+
+  private void assertRejected(String path, String body, String message) {
+    Response response = send(HttpMethod.POST, NativeApi.PREFIX + path, body);
+    assertThat(response.status()).as("%s %s", path, body).isEqualTo(400);
+    assertThat(response.body().at("message").text()).contains(message);
+  }
+
+  @Test
+  void newerClientMaySendEmptyFields() {
+    init();
+    apply("shop", false, "a");
+    String body =
+        """
+        {"a": null, "b": false, "c": [], "replicas": 2, "d": 0, "e": "", "f": {}, "g": 0.0}
+        """;
+
+    assertThat(send(HttpMethod.POST, "/skep/v1/services/shop_web/scale", body).status())
+        .isEqualTo(200);
+  }
+
+  @Test
+  void bodyWithTheDefaultTypeOfCurlIsReadAsJson() {
+    init();
+    String body =
+        "{\"name\": \"a\", \"labels\": {\"use\": \"=100%%\"}, \"content\": \"%s\"}"
+            .formatted("YWFh".repeat(10_000));
+
+    assertThat(send(HttpMethod.POST, "/skep/v1/configs", CURL_TYPE, body).status()).isEqualTo(200);
   }
 
   @Test
@@ -300,10 +369,10 @@ class NativeApiTest {
     init();
     apply("app", false, "a");
     DaemonException missing =
-        catchError(() -> daemon.post("/services/no/scale", new ServiceView.ScaleRequest(1)));
+        catchError(() -> daemon.post("/services/no/scale", new ServiceView.ScaleRequest(1L)));
     assertThat(missing.hasCode(ErrorResponse.NOT_FOUND)).isTrue();
     DaemonException negative =
-        catchError(() -> daemon.post("/services/app_web/scale", new ServiceView.ScaleRequest(-1)));
+        catchError(() -> daemon.post("/services/app_web/scale", new ServiceView.ScaleRequest(-1L)));
     assertThat(negative.hasCode(ErrorResponse.INVALID)).isTrue();
   }
 

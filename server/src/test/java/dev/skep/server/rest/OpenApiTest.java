@@ -102,6 +102,18 @@ class OpenApiTest {
     }
   }
 
+  @Test
+  void commandsReadABodyWhereItIsDocumented() {
+    for (ApiRoute route : NativeApi.routes()) {
+      if (route instanceof ApiRoute.Command command) {
+        String method = route.method().name().toLowerCase(Locale.ROOT);
+        assertThat(command.readsBody())
+            .as("%s %s", method, route.path())
+            .isEqualTo(map(at(document, "paths", route.path(), method)).containsKey("requestBody"));
+      }
+    }
+  }
+
   private DryRunOption dryRunOption(Map<?, ?> operation) {
     if (parameters(operation, "query").contains("dryRun")) {
       return DryRunOption.QUERY;

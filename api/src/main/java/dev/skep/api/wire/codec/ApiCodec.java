@@ -1,7 +1,10 @@
 package dev.skep.api.wire.codec;
 
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -11,7 +14,9 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.exc.ValueInstantiationException;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Encodes and decodes JSON for the native API. It supports all model records and all API request
@@ -41,8 +46,12 @@ public final class ApiCodec {
    *     keys or secret data.
    */
   public static <T> T decode(String json, Class<T> type) {
+    return decode(Mappers.JSON, json, type);
+  }
+
+  private static <T> T decode(JsonMapper mapper, String json, Class<T> type) {
     try {
-      @Nullable T value = Mappers.JSON.readValue(json, type);
+      @Nullable T value = mapper.readValue(json, type);
       if (value != null) {
         return value;
       }
@@ -64,24 +73,39 @@ public final class ApiCodec {
   }
 
   /**
-   * Returns whether a JSON object sets a top-level field to anything but {@code false}. Values are
-   * skipped, so a large document needs no additional memory.
+   * Deserializes the body of a request. A field that the type does not have must be empty, zero, or
+   * false, as a newer client sends it when the feature is not used. Ignoring any other value would
+   * do something else than the client asked for.
    *
-   * @param name selects the field by its name
+   * @throws IllegalArgumentException as for {@link #decode}, and if an unknown field has a value
+   */
+  public static <T extends Record> T decodeRequest(String json, Class<T> type) {
+    return decode(Mappers.REQUEST, json, type);
+  }
+
+  /**
+   * Returns the values of the selected top-level flags of a JSON object, including repeated ones.
+   * Null is returned as {@code false}, as it is decoded. A list or an object is returned as its
+   * opening bracket, and needs no additional memory.
+   *
+   * @param name selects a field by its name
    * @throws IllegalArgumentException if the string is not one JSON object. The message does not
    *     quote the input.
    */
-  public static boolean setsFlag(String json, Predicate<String> name) {
+  public static List<Map.Entry<String, String>> flags(String json, Predicate<String> name) {
     try (JsonParser parser = Mappers.JSON.createParser(json)) {
-      boolean set = false;
+      List<Map.Entry<String, String>> fields = new ArrayList<>();
       if (parser.nextToken() == JsonToken.START_OBJECT) {
         while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-          boolean selected = name.test(parser.currentName());
-          set |= parser.nextToken() != JsonToken.VALUE_FALSE && selected;
+          String field = parser.currentName();
+          boolean isNull = parser.nextToken() == JsonToken.VALUE_NULL;
+          if (name.test(field)) {
+            fields.add(Map.entry(field, isNull ? "false" : parser.getString()));
+          }
           parser.skipChildren();
         }
         if (parser.nextToken() == null) {
-          return set;
+          return fields;
         }
       }
     } catch (JacksonException e) {
@@ -99,6 +123,8 @@ public final class ApiCodec {
       case ValueInstantiationException instantiation
           when instantiation.getCause() instanceof IllegalArgumentException cause ->
           location + cause.getMessage();
+      case UnrecognizedPropertyException unknown ->
+          location + "unknown field; " + describeFields(unknown.getReferringClass());
       case MismatchedInputException mismatch when mismatch.getTargetType() != null ->
           location + "expected " + describeType(mismatch.getTargetType());
       case DatabindException _ -> location + "invalid value";
@@ -109,6 +135,12 @@ public final class ApiCodec {
           "at line %d, column %d: invalid JSON"
               .formatted(failure.getLocation().getLineNr(), failure.getLocation().getColumnNr());
     };
+  }
+
+  private static String describeFields(Class<?> record) {
+    List<String> names =
+        Arrays.stream(record.getRecordComponents()).map(RecordComponent::getName).toList();
+    return names.isEmpty() ? "expected no fields" : "the fields are " + String.join(", ", names);
   }
 
   private static String describeType(Class<?> type) {

@@ -12,14 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
 import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.MapperBuilder;
+import tools.jackson.databind.deser.DeserializationProblemHandler;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.dataformat.cbor.CBORMapper;
@@ -54,6 +58,32 @@ final class Mappers {
       configure(JsonMapper.builder(), false)
           .addModule(new SimpleModule().addSerializer(Tree.class, new TreeSerializer()))
           .build();
+
+  /** Mapper for the request bodies of the native HTTP API. It ignores only empty unknown fields. */
+  static final JsonMapper REQUEST =
+      JSON.rebuild()
+          .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .addHandler(new EmptyFieldHandler())
+          .build();
+
+  /** Accepts an unknown field that is null, false, zero, or empty. */
+  private static final class EmptyFieldHandler extends DeserializationProblemHandler {
+    @Override
+    public boolean handleUnknownProperty(
+        DeserializationContext context,
+        JsonParser in,
+        ValueDeserializer<?> deserializer,
+        Object record,
+        String name) {
+      return switch (in.currentToken()) {
+        case VALUE_NULL, VALUE_FALSE -> true;
+        case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> in.getDoubleValue() == 0;
+        case VALUE_STRING -> in.getStringLength() == 0;
+        case START_ARRAY, START_OBJECT -> in.nextToken().isStructEnd();
+        default -> false;
+      };
+    }
+  }
 
   /** Serializes a {@link Tree} as the JSON value that it represents. */
   private static final class TreeSerializer extends ValueSerializer<Tree> {

@@ -228,7 +228,14 @@ public record ServiceView(
    *
    * @param replicas (required) the new number of replicas
    */
-  public record ScaleRequest(long replicas) {}
+  public record ScaleRequest(Long replicas) {
+    /** Rejects a missing number, because zero as a default would stop the service. */
+    public ScaleRequest {
+      if (replicas == null) {
+        throw new IllegalArgumentException("replicas is required");
+      }
+    }
+  }
 
   /**
    * The response to a scale request.
