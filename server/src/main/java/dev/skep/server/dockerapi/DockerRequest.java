@@ -194,7 +194,7 @@ record DockerRequest(
   /** Returns the JSON body with its original field names, for forwarding to the engine. */
   Mapping rawBody(String type) {
     String header = Objects.requireNonNullElse(context.request().getHeader("Content-Type"), "");
-    @Nullable String text = context.body().asString();
+    @Nullable String text = context.body().asString("UTF-8");
     if (text == null || text.isBlank()) {
       return Mapping.empty(Position.NONE);
     }

@@ -128,10 +128,22 @@ public final class NativeApi implements AutoCloseable {
       }
     }
     api.route().handler(this::noSuchRoute);
-    api.errorHandler(HttpResponseStatus.BAD_REQUEST.code(), it -> fail(it, malformed()));
     Router router = Router.router(vertx);
+    router.route().handler(this::requireValidUrl);
     router.route(PREFIX + "/*").subRouter(api);
     return router;
+  }
+
+  /** Rejects an invalid escape sequence, on which each later use of the URL would throw. */
+  private void requireValidUrl(RoutingContext context) {
+    try {
+      context.normalizedPath();
+      context.request().params();
+    } catch (IllegalArgumentException e) {
+      fail(context, ApiException.invalid("malformed URL: write a literal % as %25"));
+      return;
+    }
+    context.next();
   }
 
   /**
@@ -264,12 +276,11 @@ public final class NativeApi implements AutoCloseable {
                   : "");
       fail(context, new ApiException(context.statusCode(), ErrorResponse.TOO_LARGE, message));
     } else {
-      fail(context, HttpExchanges.handlerFailure(context).orElseGet(NativeApi::malformed));
+      fail(
+          context,
+          HttpExchanges.handlerFailure(context)
+              .orElseGet(() -> ApiException.invalid("malformed request")));
     }
-  }
-
-  private static ApiException malformed() {
-    return ApiException.invalid("malformed request: check the encoding of the URL and the body");
   }
 
   /** Sends the error response that {@link ApiErrors} defines for the failure. */

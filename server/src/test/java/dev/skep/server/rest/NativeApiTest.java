@@ -239,7 +239,9 @@ class NativeApiTest {
     assertRejected(scale, "", "replicas is required");
     assertRejected(scale, "{\"replicas\": null}", "replicas is required");
     assertRejected(scale, "{\"replicas\": 2, \"max\": 5}", "at max: unknown field");
-    assertRejected(scale + "?force=%zz", "{\"replicas\": 2}", "malformed request");
+    assertRejected(scale + "?force=%zz", "{\"replicas\": 2}", "malformed URL");
+    assertRejected("/stacks/%zz", "", "malformed URL");
+    assertThat(send(HttpMethod.GET, "/skep/v1/nodes?fresh=%", "").status()).isEqualTo(400);
     assertRejected("/stacks/shop/rollback", "{\"revision\": 1}", "the fields are to, dryRun");
     assertRejected("/services/shop_web/rollback", "{\"to\": 1}", "expected no fields");
     assertRejected("/tokens", "{\"ttl\": 60, \"name\": \"a\", \"role\": \"viewer\"}", "at ttl");
