@@ -284,8 +284,10 @@ class DockerRuntimeHostIT {
 
       new LocalVolumes(client).inventory();
 
+      // The running agent may delete c3 as soon as its helper is gone.
+      String markers = engine.docker("volume", "ls", "-q", "-f", "name=skep-incomplete").text();
       helpers.remove(helper);
-      assertThat(engine.docker("volume", "ls", "-q", "-f", "name=skep-incomplete").text().lines())
+      assertThat(markers.lines())
           .containsExactlyInAnyOrder(parked, "skep-incomplete-c2", "skep-incomplete-c3");
     } finally {
       engine.docker(
