@@ -78,8 +78,7 @@ final class OutputMasks {
           new Mask("\\(\\d+ matches found\\)", "(MANY)"),
           // skep marks a worker as down as soon as it leaves, whereas Swarm does so later.
           new Mask("(Ready|Down|Unknown) (Active|Drain|Pause)(?= \\d)", "STATE $2"),
-          // The CLI prints these lines only if it polls before the tasks have been created or
-          // started.
+          // The CLI prints this line only if it polls before the job has tasks.
           new Mask("job progress: waiting for tasks.*(\n|$)", ""),
           new Mask("(verify: Waiting |overall progress|active tasks|\\d+/\\d+: ).*(\n|$)", ""),
           new Mask(
