@@ -1295,6 +1295,14 @@ paths:
       parameters:
         - $ref: "#/components/parameters/TaskId"
         - $ref: "#/components/parameters/ContainerPath"
+        - name: noOverwriteDirNonDir
+          in: query
+          description: Fail instead of replacing a directory with a file, or a file with a directory.
+          schema: { type: boolean, default: false }
+        - name: copyUIDGID
+          in: query
+          description: Give the files to the container's user and group.
+          schema: { type: boolean, default: false }
       requestBody:
         required: true
         content: { application/x-tar: {} }

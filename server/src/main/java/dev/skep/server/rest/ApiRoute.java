@@ -16,6 +16,21 @@ sealed interface ApiRoute {
   /** Returns the path relative to {@link NativeApi#PREFIX}, with parameters in braces. */
   String path();
 
+  /** Returns the query parameters that the route accepts, if it {@link #makesChanges}. */
+  default QueryParameters parameters() {
+    return QueryParameters.COMMON;
+  }
+
+  /** Returns where the route reads the request for a dry run. */
+  default DryRunOption dryRun() {
+    return DryRunOption.NONE;
+  }
+
+  /** Returns whether the route can change something, and must therefore understand every input. */
+  default boolean makesChanges() {
+    return !method().equals(HttpMethod.GET) && !method().equals(HttpMethod.HEAD);
+  }
+
   /**
    * A route that reads the cluster state. It uses this manager's local state, or the latest state
    * if the request has {@code fresh=true}.
@@ -32,14 +47,18 @@ sealed interface ApiRoute {
    *
    * @param maxBodyBytes the maximum request body size; larger bodies are rejected without being
    *     read. It is 0 if the action does not read the body, which then must not set a field.
-   * @param dryRun where the action reads the request for a dry run
    */
   record Command(
-      HttpMethod method, String path, long maxBodyBytes, DryRunOption dryRun, Action action)
+      HttpMethod method,
+      String path,
+      long maxBodyBytes,
+      QueryParameters parameters,
+      DryRunOption dryRun,
+      Action action)
       implements ApiRoute {
     /** Creates a route without dry runs. */
     Command(HttpMethod method, String path, long maxBodyBytes, Action action) {
-      this(method, path, maxBodyBytes, DryRunOption.NONE, action);
+      this(method, path, maxBodyBytes, QueryParameters.COMMON, DryRunOption.NONE, action);
     }
 
     /** Creates a route that does not read the body. */
@@ -57,7 +76,17 @@ sealed interface ApiRoute {
     }
 
     Command withDryRun(DryRunOption option) {
-      return new Command(method, path, maxBodyBytes, option, action);
+      QueryParameters query =
+          option == DryRunOption.QUERY ? parameters.withFlags("dryRun") : parameters;
+      return new Command(method, path, maxBodyBytes, query, option, action);
+    }
+
+    Command withFlags(String... names) {
+      return new Command(method, path, maxBodyBytes, parameters.withFlags(names), dryRun, action);
+    }
+
+    Command withValues(String... names) {
+      return new Command(method, path, maxBodyBytes, parameters.withValues(names), dryRun, action);
     }
   }
 
@@ -68,10 +97,27 @@ sealed interface ApiRoute {
    *     if the handler reads the body itself
    * @param handler called on the connection's event loop
    */
-  record Stream(HttpMethod method, String path, long maxBodyBytes, Consumer<RequestContext> handler)
+  record Stream(
+      HttpMethod method,
+      String path,
+      long maxBodyBytes,
+      QueryParameters parameters,
+      Consumer<RequestContext> handler)
       implements ApiRoute {
+    Stream(HttpMethod method, String path, long maxBodyBytes, Consumer<RequestContext> handler) {
+      this(method, path, maxBodyBytes, QueryParameters.COMMON, handler);
+    }
+
     Stream(HttpMethod method, String path, Consumer<RequestContext> handler) {
       this(method, path, 0, handler);
+    }
+
+    Stream withFlags(String... names) {
+      return new Stream(method, path, maxBodyBytes, parameters.withFlags(names), handler);
+    }
+
+    Stream withValues(String... names) {
+      return new Stream(method, path, maxBodyBytes, parameters.withValues(names), handler);
     }
   }
 

@@ -28,7 +28,8 @@ final class BackupRoutes {
         new Command(DELETE, "/backups/{ref}/run", BackupRoutes::cancel),
         new Command(POST, "/backups/{ref}/verify", BackupRoutes::verify),
         new Command(GET, "/backups/{ref}/snapshots", BackupRoutes::snapshots),
-        new Command(DELETE, "/backups/{ref}/snapshots", BackupRoutes::forget),
+        new Command(DELETE, "/backups/{ref}/snapshots", BackupRoutes::forget)
+            .withValues("ids", "node"),
         new Command(POST, "/volumes/{name}/restore", MAX_BODY_BYTES, BackupRoutes::restore),
         new Command(
             DELETE,

@@ -53,7 +53,8 @@ final class ContainerRoutes {
             "/tasks/{ref}/exec/{exec}",
             context -> context.ops().containers().inspectExec(context.ref(), execId(context))),
         new Stream(POST, "/tasks/{ref}/exec/{exec}/start", ContainerRoutes::startExec),
-        new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
+        new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec)
+            .withValues("h", "w"),
         new Stream(GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
         new Stream(POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
         new Command(
@@ -72,16 +73,21 @@ final class ContainerRoutes {
             GET,
             "/tasks/{ref}/process",
             context -> context.ops().containers().inspectProcess(context.ref())),
-        new Stream(POST, "/tasks/{ref}/process/attach", ContainerRoutes::attach),
+        new Stream(POST, "/tasks/{ref}/process/attach", ContainerRoutes::attach)
+            .withFlags("framed"),
         new Stream(POST, "/node/containers/{container}/attach", ContainerRoutes::attachLocal),
-        new Stream(POST, "/tasks/{ref}/process/resize", ContainerRoutes::resizeProcess),
+        new Stream(POST, "/tasks/{ref}/process/resize", ContainerRoutes::resizeProcess)
+            .withValues("h", "w"),
         new Command(
             POST, "/tasks/{ref}/kill", context -> context.ops().containers().kill(context.ref())),
         new Stream(GET, "/tasks/{ref}/forward", ContainerRoutes::checkForwarding),
-        new Stream(POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerRoutes::forwardPort),
+        new Stream(POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerRoutes::forwardPort)
+            .withValues("port"),
         new Stream(HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
         new Stream(GET, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
-        new Stream(PUT, "/tasks/{ref}/archive", ContainerRoutes::copyFiles));
+        new Stream(PUT, "/tasks/{ref}/archive", ContainerRoutes::copyFiles)
+            .withFlags("noOverwriteDirNonDir", "copyUIDGID")
+            .withValues("path"));
   }
 
   /**

@@ -60,22 +60,27 @@ final class ImageRoutes {
             MAX_BODY_BYTES,
             context -> context.ops().images().check(context.body(ImageCheckRequest.class))),
         new Stream(
-            HttpMethod.PUT,
-            "/images/layers/{diffId}",
-            context ->
-                receive(
-                    context,
-                    body ->
-                        context
-                            .ops()
-                            .images()
-                            .upload(
-                                context.pathParam("diffId"),
-                                context.queryParam("size").orElse("0"),
-                                body))),
-        new Command(HttpMethod.PUT, "/images", MAX_PUSH_BYTES, ImageRoutes::push),
+                HttpMethod.PUT,
+                "/images/layers/{diffId}",
+                context ->
+                    receive(
+                        context,
+                        body ->
+                            context
+                                .ops()
+                                .images()
+                                .upload(
+                                    context.pathParam("diffId"),
+                                    context.queryParam("size").orElse("0"),
+                                    body)))
+            .withValues("size"),
+        new Command(HttpMethod.PUT, "/images", MAX_PUSH_BYTES, ImageRoutes::push)
+            .withValues("name"),
         new Command(
-            HttpMethod.DELETE, "/images", context -> context.ops().images().remove(name(context))),
+                HttpMethod.DELETE,
+                "/images",
+                context -> context.ops().images().remove(name(context)))
+            .withValues("name"),
         new Command(
             HttpMethod.POST,
             "/node/images/query",
@@ -83,26 +88,31 @@ final class ImageRoutes {
             context -> local(context, store -> store.query(context.body(LayerQuery.class)))),
         new Stream(HttpMethod.GET, "/node/images/blobs/{digest}", ImageRoutes::sendBlob),
         new Stream(
-            HttpMethod.PUT,
-            "/node/images/blobs/{digest}",
-            context ->
-                receive(
-                    context,
-                    body ->
-                        local(
-                            context,
-                            store ->
-                                store.write(context.pathParam("digest"), client(context), body)))),
+                HttpMethod.PUT,
+                "/node/images/blobs/{digest}",
+                context ->
+                    receive(
+                        context,
+                        body ->
+                            local(
+                                context,
+                                store ->
+                                    store.write(
+                                        context.pathParam("digest"), client(context), body))))
+            .withFlags("administrator")
+            .withValues("client"),
         action(
             HttpMethod.POST,
             "/node/images/blobs/{digest}/verify",
             0,
             (context, store) -> store.verify(context.pathParam("digest"))),
         action(
-            HttpMethod.PUT,
-            "/node/images",
-            MAX_BODY_BYTES,
-            (context, store) -> store.commit(context.body(Image.class), client(context))),
+                HttpMethod.PUT,
+                "/node/images",
+                MAX_BODY_BYTES,
+                (context, store) -> store.commit(context.body(Image.class), client(context)))
+            .withFlags("administrator")
+            .withValues("client"),
         action(
             HttpMethod.POST,
             "/node/images/remove",

@@ -32,7 +32,7 @@ final class LogRoutes {
         new Stream(GET, "/logs", LogEvents::open),
         new Command(GET, "/services/{ref}/failures", LogRoutes::pastFailures),
         new Command(GET, "/node/logs", LogRoutes::list),
-        new Command(DELETE, "/node/logs", LogRoutes::purge),
+        new Command(DELETE, "/node/logs", LogRoutes::purge).withValues("stack"),
         new Stream(GET, "/node/logs/{container}", LogRoutes::read));
   }
 

@@ -233,7 +233,7 @@ public final class NativeApi implements AutoCloseable {
     RequestContext requestContext = request(context);
     return onWorker(
             () -> {
-              command.dryRun().check(requestContext);
+              checkOptions(command, requestContext);
               if (!command.readsBody()) {
                 requestContext.body(NoFields.class);
               }
@@ -252,10 +252,18 @@ public final class NativeApi implements AutoCloseable {
 
   private void open(RoutingContext context, Stream stream) {
     RequestContext request = request(context);
-    DryRunOption.NONE.check(request);
+    checkOptions(stream, request);
     stream.handler().accept(request);
     if (!context.failed()) {
       auditor(context).relayed();
+    }
+  }
+
+  /** Rejects a change if its route would ignore an option. */
+  private static void checkOptions(ApiRoute route, RequestContext request) {
+    if (route.makesChanges()) {
+      route.parameters().check(request.routing().queryParams(), route.dryRun());
+      route.dryRun().checkBody(request);
     }
   }
 

@@ -88,9 +88,11 @@ final class ObjectRoutes {
                     ObjectLookup.named(state, Kind.NOTIFICATION, Notification.class, context.ref()),
                     context.redaction())),
         new Command(
-            POST,
-            "/notifications/{ref}/test",
-            context -> context.ops().notifications().test(context.ref(), context.isSet("local"))),
+                POST,
+                "/notifications/{ref}/test",
+                context ->
+                    context.ops().notifications().test(context.ref(), context.isSet("local")))
+            .withFlags("local"),
         new Read(
             "/identityproviders",
             (state, _) -> state.identityProviders().map(it -> ObjectViews.of(state, it)).toList()),

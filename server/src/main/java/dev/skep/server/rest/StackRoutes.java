@@ -54,13 +54,14 @@ final class StackRoutes {
                             context.ignoreBudget()))
             .withDryRun(DryRunOption.BODY),
         new Command(
-            DELETE,
-            "/stacks/{name}",
-            context ->
-                context
-                    .ops()
-                    .stacks()
-                    .remove(context.name(), context.isSet("purge"), context.force())),
+                DELETE,
+                "/stacks/{name}",
+                context ->
+                    context
+                        .ops()
+                        .stacks()
+                        .remove(context.name(), context.isSet("purge"), context.force()))
+            .withFlags("purge"),
         new Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(context.health(state), stack(state, context))),

@@ -74,8 +74,16 @@ final class SwarmRoutes {
             "/swarm/start-pinned",
             context -> CompletableFuture.completedStage(context.ops().swarm().startPinnedTasks())),
         // Method references would load the class on nodes that never use these routes.
-        new Stream(POST, "/backup", context -> BackupDownload.start(context)),
-        new Stream(PUT, "/backup", context -> BackupUpload.start(context)),
+        new Stream(POST, "/backup", context -> BackupDownload.start(context))
+            .withValues("recipient"),
+        new Stream(PUT, "/backup", context -> BackupUpload.start(context))
+            .withFlags("test", "keepTokens")
+            .withValues(
+                "advertiseAddress",
+                "listenAddress",
+                "dataPathAddress",
+                "availability",
+                "reconnectSeconds"),
         new Command(
             POST,
             "/swarm/unlock",

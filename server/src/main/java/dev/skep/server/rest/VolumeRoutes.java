@@ -28,7 +28,9 @@ final class VolumeRoutes {
             context ->
                 volumes(context)
                     .inspect(context.name(), context.isSet("fresh"), context.isSet("size"))),
-        new Command(DELETE, "/volumes/{name}", VolumeRoutes::remove),
+        new Command(DELETE, "/volumes/{name}", VolumeRoutes::remove)
+            .withFlags("all")
+            .withValues("node"),
         new Command(
             GET,
             "/volumes/{name}/move",

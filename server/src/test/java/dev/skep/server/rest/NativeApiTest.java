@@ -40,6 +40,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NativeApiTest {
   private static final String WEB =
@@ -160,7 +162,7 @@ class NativeApiTest {
   void emptyBodyNeverCausesInternalError() {
     init();
     for (ApiRoute route : NativeApi.routes()) {
-      if (!List.of(HttpMethod.GET, HttpMethod.HEAD).contains(route.method())) {
+      if (route.makesChanges()) {
         String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "x");
         for (String body : List.of("{}", "null")) {
           assertThat(send(route.method(), path, body).body().at("code").text())
@@ -172,14 +174,14 @@ class NativeApiTest {
   }
 
   @Test
-  void dryRunThatTheRouteWouldIgnoreIsRejected() {
+  void optionThatTheRouteWouldIgnoreIsRejected() {
     init();
     apply("shop", false, "a");
     manager.settledRevision();
     var revision = manager.store().state().revision();
 
     for (ApiRoute route : NativeApi.routes()) {
-      if (List.of(HttpMethod.GET, HttpMethod.HEAD).contains(route.method())) {
+      if (!route.makesChanges()) {
         continue;
       }
       String path = NativeApi.PREFIX + route.path().replaceAll("\\{\\w+}", "shop");
@@ -191,7 +193,10 @@ class NativeApiTest {
               "dryRun=false&dryRun=true",
               "dry-run=true",
               "force=true?dryRun=true",
-              "dryRun%5B%5D=true")) {
+              "dryRun%5B%5D=true",
+              "preview=true",
+              "preview",
+              "force=1")) {
         responses.add(send(route.method(), path + "?" + query, "{}"));
       }
       if (route instanceof ApiRoute.Command command) {
@@ -224,7 +229,7 @@ class NativeApiTest {
     }
     assertThat(manager.store().state().revision()).isEqualTo(revision);
 
-    String removal = "/skep/v1/stacks/shop?dryRun=false";
+    String removal = "/skep/v1/stacks/shop?dryRun=false&later=false&Purge=TRUE&ignoreBudget=true";
     String turnedOff = "{\"dryRun\": false, \"dry_run\": null}";
     assertThat(send(HttpMethod.DELETE, removal, turnedOff).status()).isEqualTo(200);
   }
@@ -247,6 +252,31 @@ class NativeApiTest {
     assertRejected("/tokens", "{\"ttl\": 60, \"name\": \"a\", \"role\": \"viewer\"}", "at ttl");
     assertRejected("/stacks/shop", "{\"files\": [{\"tags\": [0]}]}", "at files[0].tags");
     assertThat(manager.settledRevision()).isEqualTo(revision);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "PUT | /backup?test=1 | use either test=true or test=false",
+        "PUT | /backup?test | use either test=true or test=false",
+        "DELETE | /volumes/a?nodes=b&force=true | 'nodes'; this route accepts node, force,",
+        "POST | /stacks/shop?test=true | unknown query parameter 'test'",
+        "POST | /stacks/shop?dryRun=true | \"dryRun\": true in the request body",
+      })
+  void queryParameterThatWouldBeMisreadIsExplained(String method, String path, String message) {
+    Response response = send(HttpMethod.valueOf(method), NativeApi.PREFIX + path, "");
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body().at("message").text()).contains(message);
+  }
+
+  @Test
+  void readIgnoresUnknownQueryParameters() {
+    init();
+
+    assertThat(send(HttpMethod.GET, "/skep/v1/node/audit?_=17", "").status()).isEqualTo(200);
   }
 
   private void assertRejected(String path, String body, String message) {

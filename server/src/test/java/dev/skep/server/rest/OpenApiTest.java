@@ -96,9 +96,29 @@ class OpenApiTest {
   void routesAcceptDryRunsWhereTheyAreDocumented() {
     for (ApiRoute route : NativeApi.routes()) {
       String method = route.method().name().toLowerCase(Locale.ROOT);
-      assertThat(route instanceof ApiRoute.Command command ? command.dryRun() : DryRunOption.NONE)
+      assertThat(route.dryRun())
           .as("%s %s", method, route.path())
           .isEqualTo(dryRunOption(map(at(document, "paths", route.path(), method))));
+    }
+  }
+
+  @Test
+  void changesAcceptTheDocumentedQueryParameters() {
+    for (ApiRoute route : NativeApi.routes().stream().filter(ApiRoute::makesChanges).toList()) {
+      String method = route.method().name().toLowerCase(Locale.ROOT);
+      Set<String> flags = new HashSet<>(QueryParameters.COMMON.flags());
+      Set<String> values = new HashSet<>();
+      declarations(map(at(document, "paths", route.path(), method)), "query")
+          .forEach(it ->
+              (at(it, "schema", "type").equals("boolean") ? flags : values)
+                  .add(at(it, "name").toString()));
+
+      assertThat(route.parameters().flags())
+          .as("the flags of %s %s", method, route.path())
+          .containsExactlyInAnyOrderElementsOf(flags);
+      assertThat(route.parameters().values())
+          .as("the other parameters of %s %s", method, route.path())
+          .containsExactlyInAnyOrderElementsOf(values);
     }
   }
 
@@ -126,15 +146,17 @@ class OpenApiTest {
   }
 
   private List<String> parameters(Map<?, ?> operation, String location) {
+    return declarations(operation, location).map(it -> at(it, "name").toString()).toList();
+  }
+
+  private Stream<Map<?, ?>> declarations(Map<?, ?> operation, String location) {
     if (!operation.containsKey("parameters")) {
-      return List.of();
+      return Stream.empty();
     }
     return ((List<?>) at(operation, "parameters"))
         .stream()
-            .map(parameter -> resolve(map(parameter)))
-            .filter(parameter -> at(parameter, "in").equals(location))
-            .map(parameter -> at(parameter, "name").toString())
-            .toList();
+            .<Map<?, ?>>map(parameter -> resolve(map(parameter)))
+            .filter(parameter -> at(parameter, "in").equals(location));
   }
 
   private Map<?, ?> resolve(Map<?, ?> object) {
