@@ -38,7 +38,7 @@ public final class NextRelease {
       new Read("%1$s", (state, _) -> Map.of("text", state.settings().banner())),
       new Command(POST, "%1$s", context -> context.ops().swarm()
           .update(spec -> spec.withBanner(context.queryParam("text").orElse("")))
-          .thenApply(_ -> Map.of())),
+          .thenApply(_ -> Map.of())).withQuery(QueryParameters.Type.VALUE, "text"),
       """
           .formatted(BANNER_PATH);
 

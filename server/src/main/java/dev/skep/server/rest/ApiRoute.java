@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
+
 import dev.skep.api.state.ClusterState;
 import io.vertx.core.http.HttpMethod;
 import java.util.concurrent.CompletionStage;
@@ -77,16 +79,12 @@ sealed interface ApiRoute {
 
     Command withDryRun(DryRunOption option) {
       QueryParameters query =
-          option == DryRunOption.QUERY ? parameters.withFlags("dryRun") : parameters;
+          option == DryRunOption.QUERY ? parameters.with(FLAG, "dryRun") : parameters;
       return new Command(method, path, maxBodyBytes, query, option, action);
     }
 
-    Command withFlags(String... names) {
-      return new Command(method, path, maxBodyBytes, parameters.withFlags(names), dryRun, action);
-    }
-
-    Command withValues(String... names) {
-      return new Command(method, path, maxBodyBytes, parameters.withValues(names), dryRun, action);
+    Command withQuery(QueryParameters.Type type, String... names) {
+      return new Command(method, path, maxBodyBytes, parameters.with(type, names), dryRun, action);
     }
   }
 
@@ -112,12 +110,8 @@ sealed interface ApiRoute {
       this(method, path, 0, handler);
     }
 
-    Stream withFlags(String... names) {
-      return new Stream(method, path, maxBodyBytes, parameters.withFlags(names), handler);
-    }
-
-    Stream withValues(String... names) {
-      return new Stream(method, path, maxBodyBytes, parameters.withValues(names), handler);
+    Stream withQuery(QueryParameters.Type type, String... names) {
+      return new Stream(method, path, maxBodyBytes, parameters.with(type, names), handler);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -29,7 +30,7 @@ final class BackupRoutes {
         new Command(POST, "/backups/{ref}/verify", BackupRoutes::verify),
         new Command(GET, "/backups/{ref}/snapshots", BackupRoutes::snapshots),
         new Command(DELETE, "/backups/{ref}/snapshots", BackupRoutes::forget)
-            .withValues("ids", "node"),
+            .withQuery(VALUE, "ids", "node"),
         new Command(POST, "/volumes/{name}/restore", MAX_BODY_BYTES, BackupRoutes::restore),
         new Command(
             DELETE,

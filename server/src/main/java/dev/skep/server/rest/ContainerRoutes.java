@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
+import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.HEAD;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -54,7 +56,7 @@ final class ContainerRoutes {
             context -> context.ops().containers().inspectExec(context.ref(), execId(context))),
         new Stream(POST, "/tasks/{ref}/exec/{exec}/start", ContainerRoutes::startExec),
         new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec)
-            .withValues("h", "w"),
+            .withQuery(VALUE, "h", "w"),
         new Stream(GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
         new Stream(POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
         new Command(
@@ -74,20 +76,20 @@ final class ContainerRoutes {
             "/tasks/{ref}/process",
             context -> context.ops().containers().inspectProcess(context.ref())),
         new Stream(POST, "/tasks/{ref}/process/attach", ContainerRoutes::attach)
-            .withFlags("framed"),
+            .withQuery(FLAG, "framed"),
         new Stream(POST, "/node/containers/{container}/attach", ContainerRoutes::attachLocal),
         new Stream(POST, "/tasks/{ref}/process/resize", ContainerRoutes::resizeProcess)
-            .withValues("h", "w"),
+            .withQuery(VALUE, "h", "w"),
         new Command(
             POST, "/tasks/{ref}/kill", context -> context.ops().containers().kill(context.ref())),
         new Stream(GET, "/tasks/{ref}/forward", ContainerRoutes::checkForwarding),
         new Stream(POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerRoutes::forwardPort)
-            .withValues("port"),
+            .withQuery(VALUE, "port"),
         new Stream(HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
         new Stream(GET, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),
         new Stream(PUT, "/tasks/{ref}/archive", ContainerRoutes::copyFiles)
-            .withFlags("noOverwriteDirNonDir", "copyUIDGID")
-            .withValues("path"));
+            .withQuery(FLAG, "noOverwriteDirNonDir", "copyUIDGID")
+            .withQuery(VALUE, "path"));
   }
 
   /**

@@ -1,6 +1,8 @@
 package dev.skep.server.rest;
 
 import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
+import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.ApiCodec;
@@ -73,14 +75,14 @@ final class ImageRoutes {
                                     context.pathParam("diffId"),
                                     context.queryParam("size").orElse("0"),
                                     body)))
-            .withValues("size"),
+            .withQuery(VALUE, "size"),
         new Command(HttpMethod.PUT, "/images", MAX_PUSH_BYTES, ImageRoutes::push)
-            .withValues("name"),
+            .withQuery(VALUE, "name"),
         new Command(
                 HttpMethod.DELETE,
                 "/images",
                 context -> context.ops().images().remove(name(context)))
-            .withValues("name"),
+            .withQuery(VALUE, "name"),
         new Command(
             HttpMethod.POST,
             "/node/images/query",
@@ -99,8 +101,8 @@ final class ImageRoutes {
                                 store ->
                                     store.write(
                                         context.pathParam("digest"), client(context), body))))
-            .withFlags("administrator")
-            .withValues("client"),
+            .withQuery(FLAG, "administrator")
+            .withQuery(VALUE, "client"),
         action(
             HttpMethod.POST,
             "/node/images/blobs/{digest}/verify",
@@ -111,8 +113,8 @@ final class ImageRoutes {
                 "/node/images",
                 MAX_BODY_BYTES,
                 (context, store) -> store.commit(context.body(Image.class), client(context)))
-            .withFlags("administrator")
-            .withValues("client"),
+            .withQuery(FLAG, "administrator")
+            .withQuery(VALUE, "client"),
         action(
             HttpMethod.POST,
             "/node/images/remove",

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 
@@ -32,7 +33,7 @@ final class LogRoutes {
         new Stream(GET, "/logs", LogEvents::open),
         new Command(GET, "/services/{ref}/failures", LogRoutes::pastFailures),
         new Command(GET, "/node/logs", LogRoutes::list),
-        new Command(DELETE, "/node/logs", LogRoutes::purge).withValues("stack"),
+        new Command(DELETE, "/node/logs", LogRoutes::purge).withQuery(VALUE, "stack"),
         new Stream(GET, "/node/logs/{container}", LogRoutes::read));
   }
 

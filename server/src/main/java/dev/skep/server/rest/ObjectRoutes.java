@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -92,7 +93,7 @@ final class ObjectRoutes {
                 "/notifications/{ref}/test",
                 context ->
                     context.ops().notifications().test(context.ref(), context.isSet("local")))
-            .withFlags("local"),
+            .withQuery(FLAG, "local"),
         new Read(
             "/identityproviders",
             (state, _) -> state.identityProviders().map(it -> ObjectViews.of(state, it)).toList()),

@@ -1,29 +1,42 @@
 package dev.skep.server.rest;
 
 import io.vertx.core.MultiMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The query parameters of a route that makes changes. Ignoring any other parameter could make a
  * larger change than the client asked for, such as a real restore instead of a test. Names and the
  * values of flags are not case-sensitive.
  *
- * @param flags the parameters that are {@code true} or {@code false}
- * @param values the other parameters, whose values the route checks
+ * @param types the type of each parameter, by its name
  */
-record QueryParameters(List<String> flags, List<String> values) {
+record QueryParameters(Map<String, Type> types) {
   /** The flags that every route accepts. They only permit a change, so ignoring them is safe. */
   static final QueryParameters COMMON =
-      new QueryParameters(List.of("force", "ignoreBudget"), List.of());
+      new QueryParameters(Map.of()).with(Type.FLAG, "force", "ignoreBudget");
 
-  QueryParameters withFlags(String... names) {
-    return new QueryParameters(Stream.concat(flags.stream(), Stream.of(names)).toList(), values);
+  /** More than any route needs, and fewer than the 1,024 after which Vert.x drops the rest. */
+  private static final int MAX_COUNT = 100;
+
+  /** The values that a parameter can have. */
+  enum Type {
+    /** Either {@code true} or {@code false}. */
+    FLAG,
+    /** One value, which the route checks. */
+    VALUE,
+    /** One value for each time that the parameter is repeated. */
+    LIST
   }
 
-  QueryParameters withValues(String... names) {
-    return new QueryParameters(flags, Stream.concat(values.stream(), Stream.of(names)).toList());
+  QueryParameters with(Type type, String... names) {
+    Map<String, Type> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    all.putAll(types);
+    List.of(names).forEach(name -> all.put(name, type));
+    return new QueryParameters(Collections.unmodifiableMap(all));
   }
 
   /**
@@ -34,30 +47,33 @@ record QueryParameters(List<String> flags, List<String> values) {
    * @throws ApiException if the check fails
    */
   void check(MultiMap query, DryRunOption dryRun) {
+    if (query.entries().size() > MAX_COUNT) {
+      throw rejected("use at most %d query parameters".formatted(MAX_COUNT));
+    }
     for (String name : query.names()) {
-      List<String> given = query.getAll(name);
-      if (contains(values, name) || given.stream().allMatch("false"::equalsIgnoreCase)) {
+      List<String> values = query.getAll(name);
+      if (values.stream().allMatch("false"::equalsIgnoreCase)) {
         continue;
       }
-      if (!contains(flags, name)) {
-        throw ApiException.invalid(
-            "nothing was changed: unknown query parameter '%s'; %s"
-                .formatted(name, DryRunOption.isSpelling(name) ? dryRun.advice() : describe()));
+      @Nullable Type type = types.get(name);
+      if (type == null) {
+        String advice =
+            DryRunOption.isSpelling(name)
+                ? dryRun.advice()
+                : "this route accepts " + String.join(", ", types.keySet());
+        throw rejected("unknown query parameter '%s'; %s".formatted(name, advice));
       }
-      if (!given.stream().allMatch("true"::equalsIgnoreCase)) {
-        throw ApiException.invalid(
-            "nothing was changed: use either %1$s=true or %1$s=false, and separate parameters with &"
-                .formatted(name));
+      if (type != Type.LIST && values.stream().distinct().count() > 1) {
+        throw rejected("specify the query parameter '%s' only once".formatted(name));
+      }
+      if (type == Type.FLAG && !values.getFirst().equalsIgnoreCase("true")) {
+        throw rejected(
+            "use either %1$s=true or %1$s=false, and separate parameters with &".formatted(name));
       }
     }
   }
 
-  private String describe() {
-    return Stream.concat(values.stream(), flags.stream())
-        .collect(Collectors.joining(", ", "this route accepts ", ""));
-  }
-
-  private static boolean contains(List<String> names, String name) {
-    return names.stream().anyMatch(name::equalsIgnoreCase);
+  private static ApiException rejected(String problem) {
+    return ApiException.invalid("nothing was changed: " + problem);
   }
 }

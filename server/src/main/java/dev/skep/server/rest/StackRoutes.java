@@ -1,6 +1,7 @@
 package dev.skep.server.rest;
 
 import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.POST;
 
@@ -61,7 +62,7 @@ final class StackRoutes {
                         .ops()
                         .stacks()
                         .remove(context.name(), context.isSet("purge"), context.force()))
-            .withFlags("purge"),
+            .withQuery(FLAG, "purge"),
         new Read(
             "/stacks/{name}/revisions",
             (state, context) -> StackViews.revisions(context.health(state), stack(state, context))),

@@ -1,6 +1,9 @@
 package dev.skep.server.rest;
 
 import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
+import static dev.skep.server.rest.QueryParameters.Type.LIST;
+import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -75,10 +78,11 @@ final class SwarmRoutes {
             context -> CompletableFuture.completedStage(context.ops().swarm().startPinnedTasks())),
         // Method references would load the class on nodes that never use these routes.
         new Stream(POST, "/backup", context -> BackupDownload.start(context))
-            .withValues("recipient"),
+            .withQuery(LIST, "recipient"),
         new Stream(PUT, "/backup", context -> BackupUpload.start(context))
-            .withFlags("test", "keepTokens")
-            .withValues(
+            .withQuery(FLAG, "test", "keepTokens")
+            .withQuery(
+                VALUE,
                 "advertiseAddress",
                 "listenAddress",
                 "dataPathAddress",

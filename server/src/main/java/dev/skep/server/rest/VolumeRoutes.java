@@ -1,6 +1,8 @@
 package dev.skep.server.rest;
 
 import static dev.skep.server.rest.NativeApi.MAX_BODY_BYTES;
+import static dev.skep.server.rest.QueryParameters.Type.FLAG;
+import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
@@ -29,8 +31,8 @@ final class VolumeRoutes {
                 volumes(context)
                     .inspect(context.name(), context.isSet("fresh"), context.isSet("size"))),
         new Command(DELETE, "/volumes/{name}", VolumeRoutes::remove)
-            .withFlags("all")
-            .withValues("node"),
+            .withQuery(FLAG, "all")
+            .withQuery(VALUE, "node"),
         new Command(
             GET,
             "/volumes/{name}/move",

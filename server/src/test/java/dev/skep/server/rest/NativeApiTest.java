@@ -196,7 +196,8 @@ class NativeApiTest {
               "dryRun%5B%5D=true",
               "preview=true",
               "preview",
-              "force=1")) {
+              "force=1",
+              "force=false&".repeat(101))) {
         responses.add(send(route.method(), path + "?" + query, "{}"));
       }
       if (route instanceof ApiRoute.Command command) {
@@ -261,7 +262,8 @@ class NativeApiTest {
       value = {
         "PUT | /backup?test=1 | use either test=true or test=false",
         "PUT | /backup?test | use either test=true or test=false",
-        "DELETE | /volumes/a?nodes=b&force=true | 'nodes'; this route accepts node, force,",
+        "DELETE | /volumes/a?nodes=b&force=true | 'nodes'; this route accepts all, force,",
+        "DELETE | /volumes/a?node=b&node=c | specify the query parameter 'node' only once",
         "POST | /stacks/shop?test=true | unknown query parameter 'test'",
         "POST | /stacks/shop?dryRun=true | \"dryRun\": true in the request body",
       })

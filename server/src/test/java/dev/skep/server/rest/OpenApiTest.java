@@ -3,10 +3,12 @@ package dev.skep.server.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.wire.rest.SignIn;
+import dev.skep.server.rest.QueryParameters.Type;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -106,20 +108,22 @@ class OpenApiTest {
   void changesAcceptTheDocumentedQueryParameters() {
     for (ApiRoute route : NativeApi.routes().stream().filter(ApiRoute::makesChanges).toList()) {
       String method = route.method().name().toLowerCase(Locale.ROOT);
-      Set<String> flags = new HashSet<>(QueryParameters.COMMON.flags());
-      Set<String> values = new HashSet<>();
+      Map<String, Type> documented = new HashMap<>(QueryParameters.COMMON.types());
       declarations(map(at(document, "paths", route.path(), method)), "query")
-          .forEach(it ->
-              (at(it, "schema", "type").equals("boolean") ? flags : values)
-                  .add(at(it, "name").toString()));
+          .forEach(it -> documented.put(at(it, "name").toString(), typeOf(it)));
 
-      assertThat(route.parameters().flags())
-          .as("the flags of %s %s", method, route.path())
-          .containsExactlyInAnyOrderElementsOf(flags);
-      assertThat(route.parameters().values())
-          .as("the other parameters of %s %s", method, route.path())
-          .containsExactlyInAnyOrderElementsOf(values);
+      assertThat(route.parameters().types())
+          .as("%s %s", method, route.path())
+          .containsExactlyInAnyOrderEntriesOf(documented);
     }
+  }
+
+  private static Type typeOf(Map<?, ?> parameter) {
+    return switch (at(parameter, "schema", "type").toString()) {
+      case "boolean" -> Type.FLAG;
+      case "array" -> Type.LIST;
+      default -> Type.VALUE;
+    };
   }
 
   @Test
