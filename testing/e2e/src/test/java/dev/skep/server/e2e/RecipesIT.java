@@ -198,7 +198,9 @@ class RecipesIT {
       assertThat(Files.readString(home.resolve("shop/visits.sql")))
           .contains("\n1\t")
           .doesNotContain("\n" + sql("select max(id) from visits") + "\t");
-      assertThat(sql("select id from visits").lines()).containsAll(visitor.visits);
+      // The visitor continues, so only the visits before the query must be in its result.
+      List<String> visits = List.copyOf(visitor.visits);
+      assertThat(sql("select id from visits").lines()).containsAll(visits);
     }
     assertThat(tasks("shop_db")).isEqualTo(database);
     assertThat(skep("volume ls")).doesNotContain("snapshot_data");
