@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -78,8 +79,17 @@ public final class NodeTunnels implements AutoCloseable {
   /** Maximum number of repetitions. A certificate renewal normally needs one or two. */
   private static final int MAX_RETRIES = 20;
 
+  /**
+   * A request for which the node has not connected yet.
+   *
+   * @param sent false while the request waits to be sent, so that it is repeated only once at a
+   *     time
+   */
   private record PendingRequest(
-      TunnelRequest request, CompletableFuture<PendingTunnel> tunnel, AtomicInteger retries) {}
+      TunnelRequest request,
+      CompletableFuture<PendingTunnel> tunnel,
+      AtomicInteger retries,
+      AtomicBoolean sent) {}
 
   private final Predicate<TunnelRequest> sendToLeader;
   private final RandomGenerator random;
@@ -160,7 +170,8 @@ public final class NodeTunnels implements AutoCloseable {
     String token = HexFormat.of().formatHex(tokenBytes);
     CompletableFuture<PendingTunnel> tunnel = new CompletableFuture<>();
     TunnelRequest request = requestFactory.apply(token);
-    pendingRequests.put(token, new PendingRequest(request, tunnel, new AtomicInteger()));
+    pendingRequests.put(
+        token, new PendingRequest(request, tunnel, new AtomicInteger(), new AtomicBoolean()));
     String message = request instanceof PortTunnelRequest ? PORT_TIMEOUT_MESSAGE : TIMEOUT_MESSAGE;
     CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
         .execute(() -> fail(token, message));
@@ -170,14 +181,20 @@ public final class NodeTunnels implements AutoCloseable {
 
   private void send(String token) {
     @Nullable PendingRequest pending = pendingRequests.get(token);
-    if (pending != null && !sendToLeader.test(pending.request())) {
-      retryOrFail(token, "the cluster has no leader: try again in a few seconds");
+    if (pending != null) {
+      pending.sent().set(true);
+      if (!sendToLeader.test(pending.request())) {
+        retryOrFail(token, "the cluster has no leader: try again in a few seconds");
+      }
     }
   }
 
   private void retryOrFail(String token, String message) {
     @Nullable PendingRequest pending = pendingRequests.get(token);
-    if (pending != null && pending.retries().incrementAndGet() <= MAX_RETRIES) {
+    if (pending == null || !pending.sent().getAndSet(false)) {
+      return;
+    }
+    if (pending.retries().incrementAndGet() <= MAX_RETRIES) {
       CompletableFuture.delayedExecutor(
               RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
           .execute(() -> send(token));
@@ -191,6 +208,17 @@ public final class NodeTunnels implements AutoCloseable {
     if (pending != null) {
       pending.tunnel().completeExceptionally(new UnreachableException(message));
     }
+  }
+
+  /**
+   * Repeats the pending requests, because they or their rejections may have been lost with this
+   * manager's previous session. If a node connects twice, its second connection is refused.
+   */
+  public void onSessionEstablished() {
+    pendingRequests
+        .keySet()
+        .forEach(token ->
+            retryOrFail(token, "this manager lost its connection to the leader: try again"));
   }
 
   /** Fails a tunnel request that the leader could not deliver to the node. */

@@ -647,6 +647,7 @@ public final class Member implements AutoCloseable {
     public void onSessionEstablished() {
       error = "";
       sessionEstablished.complete(null);
+      tunnels.onSessionEstablished();
     }
 
     @Override
