@@ -65,7 +65,8 @@ class NodeSocketsTest {
   private final TestCertificateAuthority authority =
       new TestCertificateAuthority(Samples.id("cluster"));
   private final NodeTunnels tunnels =
-      new NodeTunnels(this::requestTunnel, new SecureRandom(), Duration.ofSeconds(60));
+      new NodeTunnels(
+          this::requestTunnel, new SecureRandom(), Duration.ofSeconds(60), Duration.ZERO);
   private final InMemoryManager manager = new InMemoryManager(tunnels);
   private final InMemoryDataConnections data = manager.dataTickets();
   private volatile DataConnector nodeData = data;
@@ -414,7 +415,7 @@ class NodeSocketsTest {
   @Test
   void timesOutWhenNodeDoesNotConnect() {
     try (NodeTunnels shortTimeoutTunnels =
-        new NodeTunnels(_ -> true, new SecureRandom(), Duration.ofMillis(1))) {
+        new NodeTunnels(_ -> true, new SecureRandom(), Duration.ofMillis(1), Duration.ZERO)) {
       assertThatThrownBy(() ->
               shortTimeoutTunnels.toEngine(InMemoryManager.OTHER).toCompletableFuture().join())
           .hasMessageContaining("the node did not connect in time");

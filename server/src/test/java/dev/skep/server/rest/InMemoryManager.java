@@ -188,7 +188,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private volatile NetworkProbeView probeResult = new NetworkProbeView(List.of());
 
   public InMemoryManager() {
-    this(new NodeTunnels(desired -> false, RANDOM));
+    this(tunnelsWithoutLeader());
   }
 
   /**
@@ -201,12 +201,12 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Creates a manager with custom hostnames for itself and for the initial worker. */
   public InMemoryManager(String selfHostname, String otherHostname) {
-    this(new NodeTunnels(desired -> false, RANDOM), selfHostname, otherHostname, Duration.ZERO);
+    this(tunnelsWithoutLeader(), selfHostname, otherHostname, Duration.ZERO);
   }
 
   /** Creates a manager whose clock starts in the past, by the given duration. */
   public InMemoryManager(Duration age) {
-    this(new NodeTunnels(desired -> false, RANDOM), "node-1", "node-2", age);
+    this(tunnelsWithoutLeader(), "node-1", "node-2", age);
   }
 
   private InMemoryManager(
@@ -225,6 +225,10 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
             DriverSettings.defaults(),
             (where, cause) -> cause.printStackTrace(),
             this::scheduleReconcile);
+  }
+
+  private static NodeTunnels tunnelsWithoutLeader() {
+    return new NodeTunnels(_ -> false, RANDOM, Duration.ofMinutes(1), Duration.ZERO);
   }
 
   /** Returns a log source that fails on any attempt to reach an engine. */

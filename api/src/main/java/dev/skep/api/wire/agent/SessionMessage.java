@@ -553,8 +553,17 @@ public sealed interface SessionMessage {
    * @param reason a human-readable explanation
    */
   record TunnelRejected(String token, String reason) implements SessionMessage {
-    /** The reason if the node is about to reconnect, so that the request can be repeated. */
+    /** The reason if the leader has closed the node's session to have its certificate renewed. */
     public static final String RENEWING = "it is renewing its certificate; try again";
+
+    /** The reason if the node has no session but is not down, as after an election. */
+    public static final String RECONNECTING =
+        "it has not reconnected to a manager yet; see skep node ls";
+
+    /** Returns whether the node is expected to reconnect, so that the request can be repeated. */
+    public boolean canRetry() {
+      return reason.equals(RENEWING) || reason.equals(RECONNECTING);
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.ConnectDaemon;
@@ -39,6 +40,8 @@ final class TunnelRelay {
       reject(requester, request, "only managers can request a tunnel");
     } else if (node.isEmpty() && renewals.isRenewing(request.node())) {
       reject(requester, request, TunnelRejected.RENEWING);
+    } else if (node.isEmpty() && !state.node(request.node()).map(Node::isDown).orElse(true)) {
+      reject(requester, request, TunnelRejected.RECONNECTING);
     } else if (node.isEmpty()) {
       reject(requester, request, "it is not connected to a manager; see skep node ls");
     } else if (node.get().isFull()) {

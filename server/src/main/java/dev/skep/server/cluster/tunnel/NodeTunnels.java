@@ -76,8 +76,11 @@ public final class NodeTunnels implements AutoCloseable {
   /** Delay before a request is repeated while this manager or the node reconnects to the leader. */
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-  /** Maximum number of repetitions. A certificate renewal normally needs one or two. */
-  private static final int MAX_RETRIES = 20;
+  /**
+   * How long a request is repeated. A certificate renewal or an election interrupts a session for
+   * less than a second on an idle host, and for up to four seconds under heavy CPU load.
+   */
+  private static final Duration RECONNECT_WAIT = Duration.ofSeconds(6);
 
   /**
    * A request for which the node has not connected yet.
@@ -94,30 +97,37 @@ public final class NodeTunnels implements AutoCloseable {
   private final Predicate<TunnelRequest> sendToLeader;
   private final RandomGenerator random;
   private final Duration timeout;
+  private final long maxRetries;
   private final Map<String, PendingRequest> pendingRequests = new ConcurrentHashMap<>();
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   /**
-   * Creates an instance with the default timeout.
+   * Creates an instance with the default timeouts.
    *
    * @param sendToLeader sends a tunnel request to the leader, and returns false if the leader is
    *     currently unreachable
    * @param random the source of tokens; must be cryptographically secure
    */
   public NodeTunnels(Predicate<TunnelRequest> sendToLeader, RandomGenerator random) {
-    this(sendToLeader, random, CONNECT_TIMEOUT);
+    this(sendToLeader, random, CONNECT_TIMEOUT, RECONNECT_WAIT);
   }
 
   /**
-   * Creates an instance with a custom timeout.
+   * Creates an instance with custom timeouts.
    *
    * @param timeout how long to wait for a node to connect
+   * @param reconnectWait how much of that time a request may wait for this manager or the node to
+   *     reconnect to the leader
    */
   public NodeTunnels(
-      Predicate<TunnelRequest> sendToLeader, RandomGenerator random, Duration timeout) {
+      Predicate<TunnelRequest> sendToLeader,
+      RandomGenerator random,
+      Duration timeout,
+      Duration reconnectWait) {
     this.sendToLeader = sendToLeader;
     this.random = random;
     this.timeout = timeout;
+    this.maxRetries = reconnectWait.dividedBy(RETRY_DELAY);
   }
 
   /**
@@ -194,7 +204,7 @@ public final class NodeTunnels implements AutoCloseable {
     if (pending == null || !pending.sent().getAndSet(false)) {
       return;
     }
-    if (pending.retries().incrementAndGet() <= MAX_RETRIES) {
+    if (pending.retries().incrementAndGet() <= maxRetries) {
       CompletableFuture.delayedExecutor(
               RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
           .execute(() -> send(token));
@@ -212,7 +222,8 @@ public final class NodeTunnels implements AutoCloseable {
 
   /**
    * Repeats the pending requests, because they or their rejections may have been lost with this
-   * manager's previous session. If a node connects twice, its second connection is refused.
+   * manager's previous session. If a node connects twice, its second connection is refused. The
+   * session must be usable shortly after this call, but not during it.
    */
   public void onSessionEstablished() {
     pendingRequests
@@ -221,9 +232,9 @@ public final class NodeTunnels implements AutoCloseable {
             retryOrFail(token, "this manager lost its connection to the leader: try again"));
   }
 
-  /** Fails a tunnel request that the leader could not deliver to the node. */
+  /** Repeats or fails a tunnel request that the leader could not deliver to the node. */
   public void onRejected(TunnelRejected rejection) {
-    if (rejection.reason().equals(TunnelRejected.RENEWING)) {
+    if (rejection.canRetry()) {
       retryOrFail(rejection.token(), rejection.reason());
     } else {
       fail(rejection.token(), rejection.reason());

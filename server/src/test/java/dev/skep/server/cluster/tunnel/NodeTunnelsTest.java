@@ -14,6 +14,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a manager repeats a tunnel request. */
 class NodeTunnelsTest {
@@ -21,7 +23,7 @@ class NodeTunnelsTest {
 
   private final BlockingQueue<TunnelRequest> sent = new LinkedBlockingQueue<>();
   private final NodeTunnels tunnels =
-      new NodeTunnels(sent::add, new SecureRandom(), Duration.ofHours(1));
+      new NodeTunnels(sent::add, new SecureRandom(), Duration.ofHours(1), Duration.ofMillis(300));
 
   @AfterEach
   void close() {
@@ -39,15 +41,19 @@ class NodeTunnelsTest {
     assertThat(tunnel).isNotDone();
   }
 
-  @Test
-  void requestFailsIfTheNodeNeverFinishesItsRenewal() throws InterruptedException {
+  @ParameterizedTest
+  @ValueSource(strings = {TunnelRejected.RENEWING, TunnelRejected.RECONNECTING})
+  void requestIsRepeatedUntilTheWaitForTheNodeEnds(String reason) throws InterruptedException {
     CompletionStage<PendingTunnel> tunnel = tunnels.toEngine(NODE);
 
+    int attempts = 0;
     while (!tunnel.toCompletableFuture().isDone()) {
       TunnelRequest request = Objects.requireNonNull(sent.poll(30, SECONDS));
-      tunnels.onRejected(new TunnelRejected(request.token(), TunnelRejected.RENEWING));
+      tunnels.onRejected(new TunnelRejected(request.token(), reason));
+      attempts++;
     }
 
-    assertThat(tunnel).isCompletedExceptionally();
+    assertThat(attempts).isEqualTo(4);
+    assertThat(tunnel.toCompletableFuture().exceptionNow()).hasMessage(reason);
   }
 }
