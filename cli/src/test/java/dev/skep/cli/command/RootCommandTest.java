@@ -734,6 +734,9 @@ class RootCommandTest {
     assertThat(err()).contains("the command is still running in web.1 on node-1");
     daemon.json("GET " + command + "/e", 200, "{\"id\":\"e\",\"running\":false,\"exitCode\":3}");
     assertThat(skep("exec", "web", "sleep", "9")).isEqualTo(3);
+    daemon.json("GET " + command + "/e", 404, "{\"code\":\"not-found\",\"message\":\"gone\"}");
+    assertThat(skep("exec", "web", "sleep", "9")).isEqualTo(4);
+    assertThat(err()).contains("the command might still be running: gone");
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
@@ -74,12 +75,21 @@ public final class ExecCommand extends ClientCommand {
       invocation().flushOutput();
       return ExitCode.BROKEN_PIPE.number(); // Standard error was closed.
     } catch (IOException e) {
-      throw new CliException(
-          ExitCode.UNREACHABLE,
-          "lost connection to %s on %s: %s"
-              .formatted(task.name(), task.node(), connection.explain(e)));
+      throw lostConnection(task, connection.explain(e));
     }
-    return exitCode(daemon, execPath, task);
+    try {
+      return exitCode(daemon, execPath, task);
+    } catch (DaemonException e) {
+      throw lostConnection(task, e.error().message());
+    }
+  }
+
+  /** The command has started, so a script must not mistake this error for the command's failure. */
+  private static CliException lostConnection(TaskView task, String reason) {
+    return new CliException(
+        ExitCode.UNREACHABLE,
+        "lost connection to %s on %s, where the command might still be running: %s"
+            .formatted(task.name(), task.node(), reason));
   }
 
   private Tree startRequest() {
