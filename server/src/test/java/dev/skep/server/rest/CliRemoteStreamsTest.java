@@ -24,6 +24,7 @@ import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.ops.images.ImageLookup;
@@ -50,6 +51,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -75,6 +77,7 @@ class CliRemoteStreamsTest {
       AccessToken.generate(CaPin.of(TLS.credentials().root()), new SecureRandom());
   private final NodeTunnels tunnels = new NodeTunnels(this::connectWorker, new SecureRandom());
   private final AtomicBoolean dropsNextPost = new AtomicBoolean();
+  private final AtomicBoolean failsNextTunnel = new AtomicBoolean();
   private final Path directory;
   private final CliFixture cli;
   private final HttpServer first;
@@ -92,7 +95,12 @@ class CliRemoteStreamsTest {
         new ReverseTunnelConnector(
             ((VertxInternal) cli.vertx()).nettyEventLoopGroup(),
             AUTHORITY.tls(InMemoryManager.OTHER, Role.WORKER),
-            (_, loop) -> container.connect(loop),
+            (_, loop) ->
+                failsNextTunnel.getAndSet(false)
+                    ? CompletableFuture.supplyAsync(() -> {
+                      throw new UnreachableException("the container is gone");
+                    })
+                    : container.connect(loop),
             new InMemoryDataConnections());
     String hosts = "https://" + addressOf(first) + ",https://" + addressOf(second);
     environment =
@@ -276,6 +284,36 @@ class CliRemoteStreamsTest {
         }
       }
       assertThat(dropsNextPost).isFalse();
+    }
+  }
+
+  @Test
+  void portForwardReportsAFailedConnectionAndFollowsAReplacedTask() throws Exception {
+    try (ServerSocketChannel container = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        RunningCommand forward = new RunningCommand("port-forward web 0:80")) {
+      container.bind(UnixDomainSocketAddress.of(directory.resolve("container")));
+      int port = forward.awaitLocalPort();
+      failsNextTunnel.set(true);
+      connect(port).close();
+      forward.awaitOutput("web.1 on node node-2: the container is gone");
+
+      Id old = cli.manager().store().state().tasks().findFirst().orElseThrow().id();
+      cli.runOk("service", "update", "-d", "--force", "web");
+      Polling.until(() ->
+          cli.manager()
+              .store()
+              .state()
+              .tasks()
+              .anyMatch(task -> task.state() == TaskState.RUNNING && !task.id().equals(old)));
+      failsNextTunnel.set(true);
+
+      try (Socket client = connect(port)) {
+        client.getOutputStream().write('x');
+        forward.awaitOutput("Forwarding new connections to web.1 on node-2");
+        try (SocketChannel server = container.accept()) {
+          assertThat(Channels.newInputStream(server).read()).isEqualTo('x');
+        }
+      }
     }
   }
 

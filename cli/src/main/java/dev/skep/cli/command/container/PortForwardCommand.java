@@ -14,6 +14,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -21,7 +22,9 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -83,8 +86,8 @@ public final class PortForwardCommand extends ClientCommand {
     List<PortMapping> mappings = ports.stream().map(PortMapping::parse).toList();
     DaemonClient daemon = daemon();
     TaskView runningTask = RunningTaskResolver.find(daemon, task, invocation().err());
-    String forwardPath = "/tasks/" + runningTask.id() + "/forward";
-    daemon.get(forwardPath); // Report a denial now, instead of when a client connects.
+    daemon.get(forwardPath(runningTask)); // Report a denial now, instead of when a client connects.
+    AtomicReference<TaskView> current = new AtomicReference<>(runningTask);
     try (Listeners listeners = new Listeners()) {
       for (PortMapping mapping : mappings) {
         ServerSocket server = listeners.listen(mapping.local());
@@ -95,8 +98,8 @@ public final class PortForwardCommand extends ClientCommand {
                     mapping.remote(),
                     runningTask.name(),
                     runningTask.node()));
-        String path = forwardPath + "?port=" + mapping.remote();
-        Thread.startVirtualThread(() -> accept(server, daemon, path));
+        Thread.startVirtualThread(
+            () -> accept(server, () -> connect(daemon, current, mapping.remote())));
       }
       invocation().flushOutput();
       awaitInterrupt();
@@ -133,11 +136,11 @@ public final class PortForwardCommand extends ClientCommand {
     }
   }
 
-  private void accept(ServerSocket server, DaemonClient daemon, String path) {
+  private void accept(ServerSocket server, Supplier<HijackedConnection> connector) {
     while (!server.isClosed()) {
       try {
         Socket client = server.accept();
-        Thread.startVirtualThread(() -> serve(client, daemon, path));
+        Thread.startVirtualThread(() -> serve(client, connector));
       } catch (IOException e) {
         if (!server.isClosed()) {
           invocation().printNotice("Error: failed to accept a connection: " + e.getMessage());
@@ -148,16 +151,16 @@ public final class PortForwardCommand extends ClientCommand {
     }
   }
 
-  private void serve(Socket client, DaemonClient daemon, String path) {
+  private void serve(Socket client, Supplier<HijackedConnection> connector) {
     try (client;
-        HijackedConnection container = connect(daemon, path);
+        HijackedConnection container = connector.get();
         InputStream clientInput = client.getInputStream();
         OutputStream clientOutput = client.getOutputStream()) {
       Thread sender = Thread.startVirtualThread(() -> send(clientInput, container));
       container.input().transferTo(clientOutput);
       client.shutdownOutput();
       sender.join();
-    } catch (DaemonException e) {
+    } catch (DaemonException | CliException e) {
       ErrorHandler.report(e, invocation());
     } catch (IOException e) {
       return; // One side disconnected. Closing both connections notifies the other side.
@@ -167,19 +170,38 @@ public final class PortForwardCommand extends ClientCommand {
   }
 
   /**
-   * Connects to the container, and tries again if the manager stops during the request. The second
-   * attempt can use another manager, and is safe because no data has been forwarded yet.
+   * Connects to the container, and tries again if the task has been replaced or the manager stops
+   * during the request. The second attempt is safe because no data has been forwarded yet.
+   *
+   * @param current the task that receives new connections, which this method updates
    */
-  private static HijackedConnection connect(DaemonClient daemon, String path) {
-    Tree emptyBody = new JsonObjectBuilder().build();
+  private HijackedConnection connect(
+      DaemonClient daemon, AtomicReference<TaskView> current, int port) {
+    TaskView first = current.get();
     try {
-      return daemon.hijack(path, emptyBody);
+      return connect(daemon, first, port);
     } catch (DaemonException e) {
-      if (!e.hasCode(DaemonException.UNREACHABLE)) {
+      TaskView next =
+          RunningTaskResolver.find(daemon, task, new PrintStream(OutputStream.nullOutputStream()));
+      if (next.id().equals(first.id()) && !e.hasCode(DaemonException.UNREACHABLE)) {
         throw e;
       }
-      return daemon.hijack(path, emptyBody);
+      if (!current.getAndSet(next).id().equals(next.id())) {
+        invocation()
+            .printNotice(
+                "Forwarding new connections to %s on %s".formatted(next.name(), next.node()));
+      }
+      return connect(daemon, next, port);
     }
+  }
+
+  private static HijackedConnection connect(DaemonClient daemon, TaskView target, int port) {
+    Tree emptyBody = new JsonObjectBuilder().build();
+    return daemon.hijack(forwardPath(target) + "?port=" + port, emptyBody);
+  }
+
+  private static String forwardPath(TaskView target) {
+    return "/tasks/" + target.id() + "/forward";
   }
 
   private static void send(InputStream clientInput, HijackedConnection container) {

@@ -2,6 +2,7 @@ package dev.skep.server.cluster.tunnel;
 
 import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.data.DataTicket;
+import dev.skep.api.util.Futures;
 import dev.skep.api.wire.codec.ApiCodec;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -86,7 +87,8 @@ final class ReverseTunnelHandshake extends SimpleChannelInboundHandler<HttpObjec
           .set(
               NodeTunnels.PROBLEM_HEADER,
               URLEncoder.encode(
-                  String.valueOf(targetFailure.getMessage()), StandardCharsets.UTF_8));
+                  String.valueOf(Futures.unwrap(targetFailure).getMessage()),
+                  StandardCharsets.UTF_8));
     }
     return request;
   }
