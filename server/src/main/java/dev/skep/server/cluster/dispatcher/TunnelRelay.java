@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.ConnectDaemon;
@@ -40,7 +39,7 @@ final class TunnelRelay {
       reject(requester, request, "only managers can request a tunnel");
     } else if (node.isEmpty() && renewals.isRenewing(request.node())) {
       reject(requester, request, TunnelRejected.RENEWING);
-    } else if (node.isEmpty() && !state.node(request.node()).map(Node::isDown).orElse(true)) {
+    } else if (node.isEmpty() && isAboutToReconnect(state, request)) {
       reject(requester, request, TunnelRejected.RECONNECTING);
     } else if (node.isEmpty()) {
       reject(requester, request, "it is not connected to a manager; see skep node ls");
@@ -49,6 +48,11 @@ final class TunnelRelay {
     } else {
       node.get().send(toCommand(request, manager.get()));
     }
+  }
+
+  /** A node that is known to be disconnected can stay away for minutes, so requests do not wait. */
+  private static boolean isAboutToReconnect(ClusterState state, TunnelRequest request) {
+    return state.node(request.node()).filter(node -> !node.status().isAbsent()).isPresent();
   }
 
   private static SessionMessage toCommand(TunnelRequest tunnelRequest, ManagerAddress manager) {

@@ -78,9 +78,10 @@ public final class NodeTunnels implements AutoCloseable {
 
   /**
    * How long a request is repeated. A certificate renewal or an election interrupts a session for
-   * less than a second on an idle host, and for up to four seconds under heavy CPU load.
+   * less than a second on an idle host, and for about three seconds under heavy CPU load. Checks
+   * that query all nodes wait five seconds, and must get the rejection before then.
    */
-  private static final Duration RECONNECT_WAIT = Duration.ofSeconds(6);
+  private static final Duration RECONNECT_WAIT = Duration.ofSeconds(4);
 
   /**
    * A request for which the node has not connected yet.

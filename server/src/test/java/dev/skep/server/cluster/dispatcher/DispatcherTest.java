@@ -862,7 +862,7 @@ class DispatcherTest {
   }
 
   @Test
-  void tunnelRequestCanBeRepeatedUntilTheNodeIsDown() {
+  void tunnelRequestCanBeRepeatedUntilTheNodeIsKnownToBeDisconnected() {
     FakeChannel manager = new FakeChannel(M1, Role.MANAGER);
     SessionConnection session = sendHello(manager);
     manager.awaitMessage(Welcome.class, 0);
@@ -870,7 +870,7 @@ class DispatcherTest {
     session.onMessage(new EngineTunnelRequest("t1", M2));
     assertThat(manager.awaitMessage(TunnelRejected.class, 0).canRetry()).isTrue();
 
-    fixture.commit(new Mutation.ReportNode(M2, new Node.Status(Node.State.DOWN, "", "")));
+    fixture.commit(new Mutation.ReportNode(M2, new Node.Status(Node.State.DISCONNECTED, "", "")));
     session.onMessage(new EngineTunnelRequest("t2", M2));
     assertThat(manager.awaitMessage(TunnelRejected.class, 1).canRetry()).isFalse();
   }
