@@ -2,8 +2,10 @@ package dev.skep.net.netlink;
 
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A network namespace (network_namespaces(7)), identified by a namespace file such as {@code
@@ -22,6 +24,11 @@ public record NetworkNamespace(Path path) {
   /** The name of the threads that run in a namespace, which the kernel includes in its events. */
   static final String THREAD_NAME = "skep-namespace";
 
+  static {
+    // The JDK starts its timer thread on first use, which must not be inside a namespace.
+    CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run).execute(() -> {});
+  }
+
   /**
    * An action to run inside a namespace.
    *
@@ -38,6 +45,9 @@ public record NetworkNamespace(Path path) {
    * Runs an action inside this namespace on a dedicated, short-lived thread. Sockets and channels
    * that the action opens stay in the namespace and can be used from any thread. Child processes
    * inherit the namespace, and {@code /proc/sys/net} refers to its settings.
+   *
+   * <p>New threads also inherit it, so the action must not use a thread pool or wake up a virtual
+   * thread, as completing a future or releasing a {@code Lock} can.
    *
    * @throws KernelException if the namespace does not exist
    * @throws E if the action throws it
@@ -81,32 +91,34 @@ public record NetworkNamespace(Path path) {
   /**
    * Runs an action on a new platform thread. A virtual thread would leave its carrier thread in the
    * namespace.
+   *
+   * <p>The caller joins the thread instead of waiting for the task. A task wakes up a virtual
+   * thread directly, which can start a carrier thread that inherits the namespace. After a join, a
+   * thread of the JVM does that.
    */
   @SuppressWarnings("unchecked") // The Callable only throws E or an unchecked exception.
   static <T, E extends Exception> T callOnNewThread(Callable<T> action) throws E {
     FutureTask<T> task = new FutureTask<>(action);
-    Thread.ofPlatform().name(THREAD_NAME).daemon().start(task);
+    Thread thread = Thread.ofPlatform().name(THREAD_NAME).daemon().start(task);
     boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          return task.get();
-        } catch (InterruptedException e) {
-          // Keep waiting, so that the kernel is not left partially configured. The action takes
-          // only milliseconds.
-          interrupted = true;
-        }
-      }
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof Error error) {
-        throw error;
-      }
-      throw (E) e.getCause();
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
+    while (thread.isAlive()) {
+      try {
+        thread.join();
+      } catch (InterruptedException e) {
+        // Keep waiting, so that the kernel is not left partially configured. The action takes only
+        // milliseconds.
+        interrupted = true;
       }
     }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    if (task.state() == Future.State.SUCCESS) {
+      return task.resultNow();
+    } else if (task.exceptionNow() instanceof Error error) {
+      throw error;
+    }
+    throw (E) task.exceptionNow();
   }
 
   /**

@@ -10,11 +10,20 @@ import dev.skep.net.netlink.Neighbors.FdbEntry;
 import dev.skep.net.netlink.Neighbors.Neighbor;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.testbed.process.Prerequisites;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import jdk.management.VirtualThreadSchedulerMXBean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,6 +77,47 @@ class NetlinkIT {
         Links.createVxlan(
             name, new Link.Tunnel(vni, LOCAL_ADDRESS, 4789), 1450, link("br").index()));
     return link(name);
+  }
+
+  /**
+   * Each caller keeps its carrier busy, so that the scheduler needs a new one for a later caller.
+   */
+  @Test
+  void carrierThatResumesTheCallerIsNotInTheNamespace() throws Exception {
+    var scheduler = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
+    int parallelism = scheduler.getParallelism();
+    int callers = Math.max(parallelism, scheduler.getPoolSize()) + 2;
+    CountDownLatch entered = new CountDownLatch(callers);
+    Semaphore exits = new Semaphore(0);
+    BlockingQueue<Path> carriers = new LinkedBlockingQueue<>();
+    AtomicBoolean done = new AtomicBoolean();
+    for (int caller = 0; caller < callers; caller++) {
+      Thread.startVirtualThread(
+          new FutureTask<>(() -> {
+            near.run(() -> {
+              entered.countDown();
+              exits.acquireUninterruptibly();
+            });
+            carriers.add(Files.readSymbolicLink(NetworkNamespace.OF_THREAD.path()));
+            while (!done.get()) {
+              Thread.onSpinWait();
+            }
+            return true;
+          }));
+    }
+    try {
+      entered.await();
+      scheduler.setParallelism(callers + parallelism);
+      for (int caller = 0; caller < callers; caller++) {
+        exits.release();
+        assertThat(carriers.poll(60, TimeUnit.SECONDS))
+            .hasToString(Files.readSymbolicLink(NetworkNamespace.CURRENT.path()).toString());
+      }
+    } finally {
+      done.set(true);
+      exits.release(callers);
+      scheduler.setParallelism(parallelism);
+    }
   }
 
   @Test

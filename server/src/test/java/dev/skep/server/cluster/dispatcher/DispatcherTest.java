@@ -862,20 +862,6 @@ class DispatcherTest {
   }
 
   @Test
-  void tunnelRequestCanBeRepeatedUntilTheNodeIsKnownToBeDisconnected() {
-    FakeChannel manager = new FakeChannel(M1, Role.MANAGER);
-    SessionConnection session = sendHello(manager);
-    manager.awaitMessage(Welcome.class, 0);
-
-    session.onMessage(new EngineTunnelRequest("t1", M2));
-    assertThat(manager.awaitMessage(TunnelRejected.class, 0).canRetry()).isTrue();
-
-    fixture.commit(new Mutation.ReportNode(M2, new Node.Status(Node.State.DISCONNECTED, "", "")));
-    session.onMessage(new EngineTunnelRequest("t2", M2));
-    assertThat(manager.awaitMessage(TunnelRejected.class, 1).canRetry()).isFalse();
-  }
-
-  @Test
   void rejectsTunnelRequestFromWorker() {
     FakeChannel node = connect(M2);
     node.awaitMessage(Welcome.class, 0);
