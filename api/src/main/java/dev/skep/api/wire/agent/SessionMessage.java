@@ -556,7 +556,7 @@ public sealed interface SessionMessage {
     /** The reason if the leader has closed the node's session to have its certificate renewed. */
     public static final String RENEWING = "it is renewing its certificate; try again";
 
-    /** The reason if the node has no session but still counts as available. */
+    /** The reason if the node has not found a leader that has just been elected. */
     public static final String RECONNECTING =
         "it has not reconnected to a manager yet; see skep node ls";
 

@@ -602,7 +602,7 @@ public final class Dispatcher implements AutoCloseable {
 
   /** Relays a manager's tunnel request to the target node. Can be called from any thread. */
   void onTunnelRequest(SessionConnection manager, TunnelRequest request) {
-    TunnelRelay.relay(store.state(), sessions, renewals, manager, request);
+    TunnelRelay.relay(store.state(), sessions, observed, renewals, manager, request);
   }
 
   void onClosed(SessionConnection connection) {

@@ -38,6 +38,9 @@ final class ObservedNodes {
    */
   static final Duration RESTART_GRACE = Duration.ofSeconds(10);
 
+  /** How long healthy nodes need to find a new leader, even under heavy CPU load. */
+  static final Duration DISCOVERY_PERIOD = Duration.ofSeconds(3);
+
   /** Maximum length of an engine error, in characters. The error is stored in the node's status. */
   private static final int MAX_ERROR_LENGTH = 500;
 
@@ -182,6 +185,11 @@ final class ObservedNodes {
   private static Instant afterClose(Instant leaseEnds, Instant now) {
     Instant grace = now.plus(RESTART_GRACE);
     return leaseEnds.isAfter(now) && leaseEnds.isBefore(grace) ? grace : leaseEnds;
+  }
+
+  /** Returns whether a node has had no session only because this term has just started. */
+  boolean isAboutToConnect(Id node) {
+    return !nodes.containsKey(node) && clock.instant().isBefore(termStart.plus(DISCOVERY_PERIOD));
   }
 
   /** Returns the time of a node's last heartbeat, or the start of this term if it has sent none. */

@@ -26,6 +26,7 @@ final class TunnelRelay {
   static void relay(
       ClusterState state,
       SessionRegistry sessions,
+      ObservedNodes observed,
       RenewalRateLimiter renewals,
       SessionConnection requester,
       TunnelRequest request) {
@@ -39,7 +40,7 @@ final class TunnelRelay {
       reject(requester, request, "only managers can request a tunnel");
     } else if (node.isEmpty() && renewals.isRenewing(request.node())) {
       reject(requester, request, TunnelRejected.RENEWING);
-    } else if (node.isEmpty() && isAboutToReconnect(state, request)) {
+    } else if (node.isEmpty() && observed.isAboutToConnect(request.node())) {
       reject(requester, request, TunnelRejected.RECONNECTING);
     } else if (node.isEmpty()) {
       reject(requester, request, "it is not connected to a manager; see skep node ls");
@@ -48,11 +49,6 @@ final class TunnelRelay {
     } else {
       node.get().send(toCommand(request, manager.get()));
     }
-  }
-
-  /** A node that is known to be disconnected can stay away for minutes, so requests do not wait. */
-  private static boolean isAboutToReconnect(ClusterState state, TunnelRequest request) {
-    return state.node(request.node()).filter(node -> !node.status().isAbsent()).isPresent();
   }
 
   private static SessionMessage toCommand(TunnelRequest tunnelRequest, ManagerAddress manager) {

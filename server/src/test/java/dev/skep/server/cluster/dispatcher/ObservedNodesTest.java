@@ -78,6 +78,18 @@ class ObservedNodesTest {
     assertThat(leaseExpiry()).isEqualTo(NOON.plus(LEASE));
   }
 
+  @Test
+  void nodeIsAboutToConnectOnlyEarlyInATermAndBeforeItsFirstSession() {
+    open();
+    observed.onSessionClosed(NODE);
+    assertThat(observed.isAboutToConnect(NODE)).isFalse();
+    now = NOON.plusSeconds(60);
+    observed.clear();
+    assertThat(observed.isAboutToConnect(NODE)).isTrue();
+    now = now.plus(ObservedNodes.DISCOVERY_PERIOD);
+    assertThat(observed.isAboutToConnect(NODE)).isFalse();
+  }
+
   private boolean needsProbe(Node node) {
     return observed.addressToProbe(node, Cluster.Spec.defaults()).isPresent();
   }
