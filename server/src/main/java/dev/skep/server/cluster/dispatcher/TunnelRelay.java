@@ -35,12 +35,14 @@ final class TunnelRelay {
             .filter(candidate ->
                 requester.channel().peer().isManager() && candidate.node().equals(requester.node()))
             .findFirst();
+    // Read this before the session, so that a node that connects in between is not missed by both.
+    boolean aboutToConnect = observed.isAboutToConnect(request.node());
     Optional<SessionChannel> node = sessions.find(request.node()).map(SessionConnection::channel);
     if (manager.isEmpty()) {
       reject(requester, request, "only managers can request a tunnel");
     } else if (node.isEmpty() && renewals.isRenewing(request.node())) {
       reject(requester, request, TunnelRejected.RENEWING);
-    } else if (node.isEmpty() && observed.isAboutToConnect(request.node())) {
+    } else if (node.isEmpty() && aboutToConnect) {
       reject(requester, request, TunnelRejected.RECONNECTING);
     } else if (node.isEmpty()) {
       reject(requester, request, "it is not connected to a manager; see skep node ls");

@@ -95,6 +95,7 @@ class DispatcherTest {
   private final AtomicInteger decryptFailures = new AtomicInteger();
 
   private volatile int paddingBytes;
+  private volatile InstantSource clock = InstantSource.system();
   private final List<PushedImage> providedImages = new CopyOnWriteArrayList<>();
   private final Dispatcher dispatcher =
       new Dispatcher(
@@ -107,7 +108,7 @@ class DispatcherTest {
             providedImages.add(image);
             return List.of();
           },
-          InstantSource.system(),
+          () -> clock.instant(),
           new Random(2));
 
   private Bytes open(PayloadVersion version) {
@@ -859,6 +860,21 @@ class DispatcherTest {
 
     session.onMessage(new EngineTunnelRequest("t2", Samples.id("m3")));
     assertThat(manager.awaitMessage(TunnelRejected.class, 0).token()).isEqualTo("t2");
+  }
+
+  @Test
+  void tunnelRequestCanBeRepeatedWhileTheNodeLooksForANewLeader() {
+    FakeChannel manager = new FakeChannel(M1, Role.MANAGER);
+    SessionConnection session = sendHello(manager);
+    manager.awaitMessage(Welcome.class, 0);
+
+    clock = InstantSource.fixed(Instant.EPOCH);
+    session.onMessage(new EngineTunnelRequest("t1", M2));
+    assertThat(manager.awaitMessage(TunnelRejected.class, 0).canRetry()).isTrue();
+
+    clock = InstantSource.offset(InstantSource.system(), ObservedNodes.DISCOVERY_PERIOD);
+    session.onMessage(new EngineTunnelRequest("t2", M2));
+    assertThat(manager.awaitMessage(TunnelRejected.class, 1).canRetry()).isFalse();
   }
 
   @Test
