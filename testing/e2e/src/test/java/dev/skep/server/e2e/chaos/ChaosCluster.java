@@ -298,6 +298,19 @@ final class ChaosCluster implements AutoCloseable {
                 || retryLater());
   }
 
+  /** Returns the names of a daemon's threads that are not in its network and mount namespaces. */
+  List<String> threadsInOtherNamespaces(Host host) {
+    String script =
+        """
+        cd /proc/$0 || exit
+        for kind in net mnt; do
+          find task/*/ns/$kind ! -lname "$(readlink ns/$kind | tr '[]' '??')" -printf '%h/../comm\\n'
+        done | xargs -r cat | grep -v '^skep-namespace$'
+        """;
+    String pid = Long.toString(daemon(host).pid());
+    return Command.of("sh", "-c", script, pid).run().stdout().lines().toList();
+  }
+
   /**
    * Returns the files in a directory of a host's layer store, or none if its daemon does not run.
    *

@@ -381,7 +381,7 @@ sealed interface Event {
     }
   }
 
-  /** The processes and temporary data of transfers that a healthy cluster has not removed. */
+  /** The processes, threads, and temporary data that a healthy cluster has not removed. */
   record Leftovers(Instant start, List<String> items) implements Event {}
 
   /**

@@ -283,6 +283,9 @@ final class Transfers {
     cluster
         .layerFiles(host, "uploads")
         .forEach(file -> items.add("the temporary layer " + file.getName()));
+    cluster
+        .threadsInOtherNamespaces(host)
+        .forEach(thread -> items.add("the daemon's thread " + thread + " in another namespace"));
     return items;
   }
 }
