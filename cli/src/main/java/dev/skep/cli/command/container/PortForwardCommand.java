@@ -22,6 +22,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -177,7 +178,7 @@ public final class PortForwardCommand extends ClientCommand {
    */
   private HijackedConnection connect(
       DaemonClient daemon, AtomicReference<TaskView> current, int port) {
-    TaskView first = current.get();
+    TaskView first = Objects.requireNonNull(current.get());
     try {
       return connect(daemon, first, port);
     } catch (DaemonException e) {
