@@ -14,7 +14,6 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -182,8 +181,7 @@ public final class PortForwardCommand extends ClientCommand {
     try {
       return connect(daemon, first, port);
     } catch (DaemonException e) {
-      TaskView next =
-          RunningTaskResolver.find(daemon, task, new PrintStream(OutputStream.nullOutputStream()));
+      TaskView next = RunningTaskResolver.follow(first, RunningTaskResolver.findAll(daemon, task));
       if (next.id().equals(first.id()) && !e.hasCode(DaemonException.UNREACHABLE)) {
         throw e;
       }

@@ -25,21 +25,7 @@ final class RunningTaskResolver {
    * @param notices receives a notice about which task was chosen if several match
    */
   static TaskView find(DaemonClient daemon, String reference, PrintStream notices) {
-    String[] parts = reference.split("\\.", 3);
-    List<TaskView> tasks;
-    try {
-      tasks = daemon.list(DaemonClient.servicePath(parts[0]) + "/tasks", TaskView.class);
-    } catch (DaemonException e) {
-      if (parts.length > 1 || !e.hasCode(ErrorResponse.NOT_FOUND)) {
-        throw e;
-      }
-      return byId(daemon, reference);
-    }
-    List<TaskView> candidates = parts.length == 1 ? tasks : inSlot(tasks, parts[1]);
-    List<TaskView> running = running(candidates);
-    if (running.isEmpty()) {
-      throw noRunningTask(reference, parts[0], candidates);
-    }
+    List<TaskView> running = findAll(daemon, reference);
     TaskView selected = running.getFirst();
     // A replaced task on a node that is down still appears to run.
     long choices = running.stream().filter(task -> task.desired().equals(RUNNING)).count();
@@ -50,6 +36,41 @@ final class RunningTaskResolver {
       notices.flush();
     }
     return selected;
+  }
+
+  /**
+   * Returns the current task in the slot of an earlier choice, because replicas can have different
+   * data. If that slot has none, returns the first task.
+   *
+   * @param running a result of {@link #findAll}
+   */
+  static TaskView follow(TaskView previous, List<TaskView> running) {
+    return running.stream()
+        .filter(task -> task.desired().equals(RUNNING))
+        .filter(task -> task.slot() == previous.slot())
+        .filter(task -> task.slot() != 0 || task.node().equals(previous.node()))
+        .findFirst()
+        .orElse(running.getFirst());
+  }
+
+  /** Returns at least one task that the reference identifies, in the order of {@link #running}. */
+  static List<TaskView> findAll(DaemonClient daemon, String reference) {
+    String[] parts = reference.split("\\.", 3);
+    List<TaskView> tasks;
+    try {
+      tasks = daemon.list(DaemonClient.servicePath(parts[0]) + "/tasks", TaskView.class);
+    } catch (DaemonException e) {
+      if (parts.length > 1 || !e.hasCode(ErrorResponse.NOT_FOUND)) {
+        throw e;
+      }
+      return List.of(byId(daemon, reference));
+    }
+    List<TaskView> candidates = parts.length == 1 ? tasks : inSlot(tasks, parts[1]);
+    List<TaskView> running = running(candidates);
+    if (running.isEmpty()) {
+      throw noRunningTask(reference, parts[0], candidates);
+    }
+    return running;
   }
 
   private static TaskView byId(DaemonClient daemon, String id) {
