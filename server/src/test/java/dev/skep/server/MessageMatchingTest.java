@@ -38,6 +38,7 @@ class MessageMatchingTest {
           Map.entry(
               "the operating system and the JDK",
               List.of("DockerEngine", "Invocation", "TlsFailure", "UnixSocketConnector")),
+          Map.entry("skep 0.1.0", List.of("SessionMessage")),
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
           Map.entry("HTTP clients", List.of("HttpProxy")),
           Map.entry("the SMTP library", List.of("SmtpClient")),

@@ -408,7 +408,7 @@ class NodeSocketsTest {
   void returnsLeaderRejectionToClient() throws IOException {
     leader =
         tunnelRequest ->
-            tunnels.onRejected(new TunnelRejected(tunnelRequest.token(), "it is away"));
+            tunnels.onRejected(new TunnelRejected(tunnelRequest.token(), "it is away", false));
     assertThat(ping()).contains("\"node node-2: it is away\"");
   }
 

@@ -551,18 +551,17 @@ public sealed interface SessionMessage {
    *
    * @param token the token of the request
    * @param reason a human-readable explanation
+   * @param retryable whether the node is expected to reconnect, so that the request can be repeated
    */
-  record TunnelRejected(String token, String reason) implements SessionMessage {
-    /** The reason if the leader has closed the node's session to have its certificate renewed. */
+  record TunnelRejected(String token, String reason, boolean retryable) implements SessionMessage {
+    /**
+     * The reason if the leader has closed the node's session to have its certificate renewed. Do
+     * not reword it: release 0.1.0 has no {@code retryable} field, and uses this text instead.
+     */
     public static final String RENEWING = "it is renewing its certificate; try again";
 
-    /** The reason if the node has not found a leader that has just been elected. */
-    public static final String RECONNECTING =
-        "it has not reconnected to a manager yet; see skep node ls";
-
-    /** Returns whether the node is expected to reconnect, so that the request can be repeated. */
-    public boolean canRetry() {
-      return reason.equals(RENEWING) || reason.equals(RECONNECTING);
+    public TunnelRejected {
+      retryable |= reason.equals(RENEWING);
     }
   }
 

@@ -615,6 +615,22 @@ class StoreCodecTest {
   }
 
   @Test
+  void tunnelRejectionOfTheFirstReleaseIsRetryableOnlyDuringARenewal() {
+    Map.of("it is renewing its certificate; try again", true, "it is not connected", false)
+        .forEach((reason, retryable) -> {
+          byte[] bytes =
+              Mappers.LENIENT.writeValueAsBytes(
+                  Map.of("type", "tunnel-rejected", "token", "t", "reason", reason));
+          assertThat(SessionCodec.decode(bytes))
+              .isInstanceOfSatisfying(
+                  SessionMessage.TunnelRejected.class,
+                  rejection -> assertThat(rejection.retryable()).isEqualTo(retryable));
+        });
+    SessionMessage current = new SessionMessage.TunnelRejected("t", "it is away", true);
+    assertThat(SessionCodec.decode(SessionCodec.encode(current))).isEqualTo(current);
+  }
+
+  @Test
   void roundTripsEmptyPayload() {
     SessionMessage files =
         new SessionMessage.Assignments(

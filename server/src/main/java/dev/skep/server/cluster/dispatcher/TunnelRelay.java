@@ -41,9 +41,9 @@ final class TunnelRelay {
     if (manager.isEmpty()) {
       reject(requester, request, "only managers can request a tunnel");
     } else if (node.isEmpty() && renewals.isRenewing(request.node())) {
-      reject(requester, request, TunnelRejected.RENEWING);
+      requestRetry(requester, request, TunnelRejected.RENEWING);
     } else if (node.isEmpty() && aboutToConnect) {
-      reject(requester, request, TunnelRejected.RECONNECTING);
+      requestRetry(requester, request, "it has not reconnected to a manager yet; see skep node ls");
     } else if (node.isEmpty()) {
       reject(requester, request, "it is not connected to a manager; see skep node ls");
     } else if (node.get().isFull()) {
@@ -63,7 +63,11 @@ final class TunnelRelay {
   }
 
   private static void reject(SessionConnection requester, TunnelRequest request, String reason) {
-    SessionMessage rejection = new TunnelRejected(request.token(), reason);
-    requester.channel().send(rejection);
+    requester.channel().send(new TunnelRejected(request.token(), reason, false));
+  }
+
+  private static void requestRetry(
+      SessionConnection requester, TunnelRequest request, String reason) {
+    requester.channel().send(new TunnelRejected(request.token(), reason, true));
   }
 }

@@ -235,7 +235,7 @@ public final class NodeTunnels implements AutoCloseable {
 
   /** Repeats or fails a tunnel request that the leader could not deliver to the node. */
   public void onRejected(TunnelRejected rejection) {
-    if (rejection.canRetry()) {
+    if (rejection.retryable()) {
       retryOrFail(rejection.token(), rejection.reason());
     } else {
       fail(rejection.token(), rejection.reason());

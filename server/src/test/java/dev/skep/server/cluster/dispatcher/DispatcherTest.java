@@ -870,11 +870,11 @@ class DispatcherTest {
 
     clock = InstantSource.fixed(Instant.EPOCH);
     session.onMessage(new EngineTunnelRequest("t1", M2));
-    assertThat(manager.awaitMessage(TunnelRejected.class, 0).canRetry()).isTrue();
+    assertThat(manager.awaitMessage(TunnelRejected.class, 0).retryable()).isTrue();
 
     clock = InstantSource.offset(InstantSource.system(), ObservedNodes.DISCOVERY_PERIOD);
     session.onMessage(new EngineTunnelRequest("t2", M2));
-    assertThat(manager.awaitMessage(TunnelRejected.class, 1).canRetry()).isFalse();
+    assertThat(manager.awaitMessage(TunnelRejected.class, 1).retryable()).isFalse();
   }
 
   @Test

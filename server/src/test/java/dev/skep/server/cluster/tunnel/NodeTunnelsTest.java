@@ -14,8 +14,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a manager repeats a tunnel request. */
 class NodeTunnelsTest {
@@ -41,19 +39,18 @@ class NodeTunnelsTest {
     assertThat(tunnel).isNotDone();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {TunnelRejected.RENEWING, TunnelRejected.RECONNECTING})
-  void requestIsRepeatedUntilTheWaitForTheNodeEnds(String reason) throws InterruptedException {
+  @Test
+  void requestIsRepeatedUntilTheWaitForTheNodeEnds() throws InterruptedException {
     CompletionStage<PendingTunnel> tunnel = tunnels.toEngine(NODE);
 
     int attempts = 0;
     while (!tunnel.toCompletableFuture().isDone()) {
       TunnelRequest request = Objects.requireNonNull(sent.poll(30, SECONDS));
-      tunnels.onRejected(new TunnelRejected(request.token(), reason));
+      tunnels.onRejected(new TunnelRejected(request.token(), "it is away", true));
       attempts++;
     }
 
     assertThat(attempts).isEqualTo(4);
-    assertThat(tunnel.toCompletableFuture().exceptionNow()).hasMessage(reason);
+    assertThat(tunnel.toCompletableFuture().exceptionNow()).hasMessage("it is away");
   }
 }
