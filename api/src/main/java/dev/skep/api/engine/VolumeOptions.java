@@ -45,6 +45,11 @@ public final class VolumeOptions {
                 || ("," + options.getOrDefault(MOUNT_OPTIONS, "")).contains(",addr=")));
   }
 
+  /** Returns whether the options make a volume a file system in memory. */
+  public static boolean storesDataInMemory(Map<String, String> options) {
+    return List.of("tmpfs", "ramfs").contains(options.getOrDefault(TYPE, ""));
+  }
+
   /**
    * Returns options in a form for comparison: without empty values, and with sorted mount options.
    */

@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * @param readiness the readiness check, or null if the task serves as soon as it is healthy
  * @param postStart the hooks that must succeed, in order, before the task serves
  * @param preStop the hooks that run, in order, before the stop signal of a planned stop
+ * @param data the declared durability of mounts and of the image's volumes, by their normalized
+ *     path in the container
  */
 @Withers
 public record ContainerSpec(
@@ -82,7 +84,8 @@ public record ContainerSpec(
     EngineOptions engine,
     @SinceLevel(2) @Nullable ReadinessCheck readiness,
     @SinceLevel(2) List<LifecycleHook> postStart,
-    @SinceLevel(2) List<LifecycleHook> preStop)
+    @SinceLevel(2) List<LifecycleHook> preStop,
+    @SinceLevel(3) Map<String, Durability> data)
     implements ContainerSpecBuilder.With {
 
   /** Default time between the stop signal and SIGKILL, as in Swarm. */
@@ -112,6 +115,7 @@ public record ContainerSpec(
     engine = Objects.requireNonNullElse(engine, EngineOptions.none());
     postStart = Immutable.list(postStart);
     preStop = Immutable.list(preStop);
+    data = Immutable.map(data);
   }
 
   /** Returns a builder initialized with the given image and default values. */

@@ -51,7 +51,7 @@ public final class FeatureLevel {
   /** The level from which a removed stack is restored with its ID. */
   public static final int RESTORED_STACK_IDS = 2;
 
-  private static final int SUPPORTED = 2;
+  private static final int SUPPORTED = 3;
 
   private FeatureLevel() {}
 

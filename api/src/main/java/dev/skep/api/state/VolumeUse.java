@@ -5,6 +5,7 @@ import dev.skep.api.engine.Placeholder;
 import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Durability;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -40,7 +41,7 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     SINGLE,
     /** The service is global or has several replicas, so each node has its own copy. */
     SHARED,
-    /** The mount opts out of pinning with {@link Volume#PIN_LABEL}. */
+    /** The mount is shared or disposable. See {@link TaskData}. */
     UNPINNED
   }
 
@@ -85,7 +86,7 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     Map<String, VolumeUse> uses = new LinkedHashMap<>();
     for (Mount mount : spec.task().container().mounts()) {
       nameOf(mount, service, spec, slot)
-          .map(name -> new VolumeUse(name, !mount.readOnly(), scopeOf(mount, mode)))
+          .map(name -> new VolumeUse(name, !mount.readOnly(), scopeOf(spec, mount, mode)))
           .ifPresent(use -> uses.merge(use.name, use, VolumeUse::stricter));
     }
     return List.copyOf(uses.values());
@@ -216,8 +217,8 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
         : Optional.empty();
   }
 
-  private static Scope scopeOf(Mount mount, Mode mode) {
-    if ("false".equalsIgnoreCase(mount.volumeLabels().get(Volume.PIN_LABEL))) {
+  private static Scope scopeOf(ServiceSpec spec, Mount mount, Mode mode) {
+    if (TaskData.durabilityOf(spec, mount) != Durability.KEPT) {
       return Scope.UNPINNED;
     }
     boolean perSlot = Placeholder.usesField(mount.source(), PlaceholderContext.SLOT_FIELD);

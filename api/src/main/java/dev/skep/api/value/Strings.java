@@ -83,4 +83,11 @@ public final class Strings {
     }
     return name.toString();
   }
+
+  /** Removes repeated and trailing slashes, and makes the path absolute, as the engine does. */
+  public static String normalizePath(String path) {
+    return path.startsWith("/") && !path.endsWith("/") && !path.contains("//")
+        ? path
+        : ("/" + path).replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");
+  }
 }

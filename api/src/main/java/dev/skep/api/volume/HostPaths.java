@@ -4,33 +4,21 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.DataMount;
+import dev.skep.api.state.TaskData;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Determines which bind mounts hold data that a service would leave behind on its node. */
 public final class HostPaths {
-  /**
-   * The service label that lists, separated by commas, the targets of the bind mounts whose source
-   * is shared between the nodes or may differ between them.
-   */
-  public static final String UNPINNED_LABEL = "dev.skep.unpinned-mounts";
-
-  /** Matches the paths that give access to the node itself instead of storing a service's data. */
-  private static final Pattern SYSTEM_PATH =
-      Pattern.compile(
-          "/|/(dev|proc|sys|run|var/run|lib/modules)(/.*)?|/etc/(localtime|timezone)|.*\\.sock");
-
   private HostPaths() {}
 
   /** Returns whether a mount lets a service store data in a host path that is not unpinned. */
   public static boolean holdsData(ServiceSpec spec, Mount mount) {
     return mount.type() == Mount.Type.BIND
-        && !mount.readOnly()
-        && !SYSTEM_PATH.matcher(mount.source()).matches()
-        && !unpinned(spec).contains(mount.target());
+        && TaskData.describe(spec, mount).filter(DataMount::isKept).isPresent();
   }
 
   /**
@@ -50,11 +38,11 @@ public final class HostPaths {
         ReasonCode.HOST_PATH_NOT_COPIED.of(
             spec.name(),
             mounts.getFirst().source(),
-            UNPINNED_LABEL + "=" + String.join(",", targets)));
+            TaskData.UNPINNED_LABEL + "=" + String.join(",", targets)));
   }
 
   private static List<String> unpinned(ServiceSpec spec) {
-    return Arrays.stream(spec.labels().getOrDefault(UNPINNED_LABEL, "").split(","))
+    return Arrays.stream(spec.labels().getOrDefault(TaskData.UNPINNED_LABEL, "").split(","))
         .map(String::strip)
         .filter(target -> !target.isEmpty())
         .toList();

@@ -136,7 +136,10 @@ public final class StackConverter {
             .configs(withTemplateDrivers(task.container().configs(), configTemplates))
             .build();
     if (dialect.appliesAllKeys()) {
-      container = new LifecycleConverter(definition).applyTo(container);
+      container =
+          new LifecycleConverter(definition)
+              .applyTo(container)
+              .withData(DataConverter.convert(definition));
     }
     ServiceSpec spec =
         decoded

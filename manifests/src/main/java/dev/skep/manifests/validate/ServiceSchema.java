@@ -292,6 +292,7 @@ final class ServiceSchema {
           .with(DeploySchema.withPlacementRules(objectSchema()), "placement")
           .with(listOf(ROUTE), "routes")
           .with(READINESS, "readiness")
+          .with(mapOf(new EnumSchema(List.of("kept", "shared", "disposable"))), "data")
           .with(AUTOSCALE, "autoscale")
           .with(ROLLOUT, "rollout")
           .with(BACKUP, "backup")

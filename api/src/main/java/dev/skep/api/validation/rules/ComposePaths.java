@@ -58,6 +58,7 @@ public final class ComposePaths {
           Map.entry(CONTAINER + "openStdin", "stdin_open"),
           Map.entry(CONTAINER + "mounts", "volumes"),
           Map.entry(CONTAINER + "healthCheck", "healthcheck"),
+          Map.entry(CONTAINER + "data", "x-skep.data"),
           Map.entry(CONTAINER + "readiness", "x-skep.readiness"),
           Map.entry(CONTAINER + "postStart.timeout", "x-skep.timeout"),
           Map.entry(CONTAINER + "preStop.timeout", "x-skep.timeout"),
@@ -109,6 +110,7 @@ public final class ComposePaths {
       Set.of(
           "labels",
           "sysctls",
+          "data",
           "environment",
           "options",
           "volumeLabels",

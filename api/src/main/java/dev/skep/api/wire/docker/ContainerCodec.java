@@ -83,6 +83,7 @@ final class ContainerCodec {
                 .orElse(null))
         .postStart(hooks(codec, "PostStart", value.postStart()))
         .preStop(hooks(codec, "PreStop", value.preStop()))
+        .data(value.data())
         .build();
   }
 

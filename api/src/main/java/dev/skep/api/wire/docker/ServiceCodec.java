@@ -76,6 +76,7 @@ public final class ServiceCodec {
             .readiness(task.container().readiness())
             .postStart(task.container().postStart())
             .preStop(task.container().preStop())
+            .data(task.container().data())
             .build();
     ServiceSpec read =
         spec(
