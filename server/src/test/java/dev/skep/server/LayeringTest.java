@@ -21,6 +21,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.resolvers.SelectedClassResolverFromClasspath;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.skep.api.model.Volume;
 import dev.skep.api.store.Store;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.util.CoalescingTask;
@@ -381,6 +382,25 @@ class LayeringTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("com.github.dockerjava.zerodep..")
+        .check(skep);
+  }
+
+  @Test
+  void onlyTheVolumeModelReadsTheStoredStateOfAVolume() {
+    List<String> stored =
+        List.of("move", "hold", "failover", "provisional", "missing", "stamped", "newer");
+    noClasses()
+        .that()
+        .haveNameNotMatching(
+            "dev\\.skep\\.api\\.\\w+\\.Volume(Builder|Rules|Operation|Binding)?(\\$.*)?")
+        .should()
+        .accessTargetWhere(
+            describe(
+                "the target is the stored state of a volume",
+                access ->
+                    access.getTargetOwner().isEquivalentTo(Volume.class)
+                        && stored.contains(access.getName())))
+        .because("VolumeOperation, VolumeBinding and the questions of Volume interpret it")
         .check(skep);
   }
 

@@ -18,9 +18,11 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.validation.rules.NodeExpression;
+import dev.skep.api.volume.VolumeBinding;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -130,11 +132,11 @@ public final class NodeRename {
                             it.capturedAt(),
                             it.failedOverAt()))
                     .toList());
-    if (volume.newer() != null
-        && List.of(name, node.meta().name()).contains(volume.newer().hostname())) {
+    if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)
+        && List.of(name, node.meta().name()).contains(newer.hostname())) {
       throw Rejection.failedPrecondition(
           "node %1$s has a newer copy of volume %2$s; first resolve the copies in 'skep describe volume %2$s'"
-              .formatted(volume.newer().hostname(), volume.name()));
+              .formatted(newer.hostname(), volume.name()));
     }
     if (renamed.equals(volume)) {
       return;

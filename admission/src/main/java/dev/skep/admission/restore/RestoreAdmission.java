@@ -41,6 +41,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.VolumeBinding;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -263,10 +264,9 @@ public final class RestoreAdmission {
    */
   private void cancelVolumeMoves(Reason cause) {
     for (Volume volume : state.volumes().sorted(Comparator.comparing(Volume::id)).toList()) {
-      Volume.@Nullable Move move = volume.move();
-      if (move != null) {
-        apply((current, step) -> MoveAdmission.abort(current, step, move.attempt(), cause));
-      }
+      Relocation.of(volume)
+          .ifPresent(it ->
+              apply((current, step) -> MoveAdmission.abort(current, step, it.attempt(), cause)));
     }
   }
 
@@ -287,7 +287,7 @@ public final class RestoreAdmission {
     for (Volume volume :
         state
             .volumes()
-            .filter(volume -> volume.provisional() || isUnreported(volume))
+            .filter(volume -> volume.awaitsFirstMount() || isUnreported(volume))
             .sorted(Comparator.comparing(Volume::id))
             .toList()) {
       List<Task> users =

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
@@ -73,10 +74,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
 
   private boolean isFilled(FileReference file) {
     return !file.fillsVolume().isEmpty()
-        && state
-            .volumeByName(file.fillsVolume())
-            .filter(volume -> volume.node() != null && !volume.provisional())
-            .isPresent();
+        && state.volumeByName(file.fillsVolume()).filter(Volume::isEstablished).isPresent();
   }
 
   private Optional<String> describeChange(FileReference file) {

@@ -18,6 +18,7 @@ import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.HistoryPosition.Order;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeBinding;
 import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeCopy.Role;
 import dev.skep.api.volume.VolumeHistory;
@@ -53,8 +54,8 @@ public final class DataLossWarnings {
     Optional<Node> node = Optional.ofNullable(volume.node()).flatMap(state::node);
     if (volume.node() == null) {
       return harm(unboundAndUnavailable(name), ifLost(state, name), loss);
-    } else if (volume.newer() != null) {
-      return harm(outdated(volume, volume.newer()), loss);
+    } else if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)) {
+      return harm(outdated(volume, newer), loss);
     } else if (node.filter(it -> !it.isDown()).isEmpty()) {
       return harm(unavailable(state, volume), ifLost(state, name), loss, writers(state, volume));
     }
@@ -126,8 +127,8 @@ public final class DataLossWarnings {
       return copies.isEmpty() || !copies.stream().allMatch(Node::isDown)
           ? Optional.empty()
           : harm(unboundAndUnavailable(name), loss);
-    } else if (volume.newer() != null) {
-      return harm(outdated(volume, volume.newer()), loss);
+    } else if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)) {
+      return harm(outdated(volume, newer), loss);
     }
     String standby =
         VolumeRecovery.findFailoverInsteadOf(state, name, snapshot).map(Reason::message).orElse("");

@@ -93,7 +93,7 @@ public final class FailoverAdmission {
       return new Preview(
           group,
           running.move().target(),
-          group.getFirst().failover().orElseThrow().capturedAt(),
+          FailingOver.of(group.getFirst()).orElseThrow().failover().capturedAt(),
           List.of(),
           List.of());
     }
@@ -206,7 +206,7 @@ public final class FailoverAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     Preview preview = preview(state, name);
     List<Volume> group = preview.group();
-    if (group.getFirst().failover().isPresent()) {
+    if (group.getFirst().isFailingOver()) {
       return tx.build();
     }
     if (notBefore != null && preview.capturedAt().isBefore(notBefore)) {
@@ -297,7 +297,7 @@ public final class FailoverAdmission {
     if (!VolumeRecovery.isRewound(state, volume)) {
       return request.receivedAt();
     }
-    Instant round = volume.failover().orElseThrow().capturedAt();
+    Instant round = FailingOver.of(volume).orElseThrow().failover().capturedAt();
     return LastBackup.of(state, volume.name())
         .map(last -> last.snapshot().takenAt())
         .filter(round::isAfter)

@@ -23,8 +23,10 @@ import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeAction;
+import dev.skep.api.volume.VolumeBinding;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.slots.BudgetClaim;
@@ -94,10 +96,10 @@ public final class MoveAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     Node target = ObjectLookup.node(state, node);
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
-    if (volume.failover().isPresent()) {
+    if (volume.isFailingOver()) {
       requireMovable(state, volume);
-    } else if (volume.newer() != null) {
-      requireNewerCopy(state, volume, volume.newer(), target);
+    } else if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)) {
+      requireNewerCopy(state, volume, newer, target);
       requireAllCopiesKnown(state, name);
       bindNewerCopy(state, tx, volume, target);
       VolumeMoves.outdatedCompanions(state, name).stream()
@@ -105,10 +107,10 @@ public final class MoveAdmission {
           .forEach(companion -> bindNewerCopy(state, tx, companion, target));
       return tx.build();
     }
-    if (target.id().equals(volume.move() == null ? volume.node() : volume.move().target())) {
-      if (volume.move() != null) {
-        adjust(state, tx, volume.move(), bytesPerSecond, ignoreBudget);
-      }
+    if (volume.isRelocatingTo(target.id())) {
+      adjust(state, tx, moveOf(volume), bytesPerSecond, ignoreBudget);
+      return tx.build();
+    } else if (!volume.isRelocating() && target.id().equals(volume.node())) {
       return tx.build();
     }
     requireMovable(state, volume);
@@ -246,7 +248,7 @@ public final class MoveAdmission {
       throw Rejection.failedPrecondition(
           "volume %s must move together with volume %s, which is outdated on node %s"
               .formatted(name, first.name(), first.hostname()),
-          newerCopyHint(state, first, Objects.requireNonNull(first.newer())));
+          newerCopyHint(state, first, VolumeBinding.newerStamp(first).orElseThrow()));
     }
   }
 
@@ -300,7 +302,7 @@ public final class MoveAdmission {
     if (VolumeLookup.isDown(source)) {
       throw VolumeLookup.unreachable(state, name, source.meta().name());
     }
-    if (volume.missing() || source.description().lacksLocalVolume(name)) {
+    if (volume.hasLostBoundCopy() || source.description().lacksLocalVolume(name)) {
       throw Rejection.failedPrecondition(
           "volume %s is bound to node %s, but %s there"
               .formatted(
@@ -368,7 +370,8 @@ public final class MoveAdmission {
     Volume.Move move =
         state
             .volumeByName(name)
-            .map(Volume::move)
+            .flatMap(Relocation::of)
+            .map(Relocation::move)
             .orElseThrow(
                 () -> Rejection.failedPrecondition("volume " + name + " is not being moved"));
     state
@@ -423,7 +426,7 @@ public final class MoveAdmission {
   /** Ends a move without changing its bindings. Does nothing if the move has already ended. */
   public static AdmittedRequest abort(
       ClusterState state, Request request, Id attempt, Reason cause) {
-    if (VolumeMoves.of(state, attempt).stream().anyMatch(it -> it.failover().isPresent())) {
+    if (VolumeMoves.of(state, attempt).stream().anyMatch(Volume::isFailingOver)) {
       return FailoverAdmission.abort(state, request, attempt, cause);
     }
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
@@ -465,13 +468,13 @@ public final class MoveAdmission {
                 .of(moveOf(volume).target())
                 .causedBy(ReasonCode.NODE_REMOVED.of("")));
       }
-      if (volume.newer() != null) {
+      if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)) {
         // The new generation would supersede the newer copy, which a node has just reported.
         return abort(
             state,
             request,
             attempt,
-            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), volume.newer().hostname()));
+            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), newer.hostname()));
       }
       Volume moved = volume.boundTo(target.get()).withNetworks(volume.networks());
       tx.update(
@@ -498,6 +501,6 @@ public final class MoveAdmission {
   }
 
   private static Volume.Move moveOf(Volume volume) {
-    return Objects.requireNonNull(volume.move());
+    return Relocation.of(volume).orElseThrow().move();
   }
 }

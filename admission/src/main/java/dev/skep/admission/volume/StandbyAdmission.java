@@ -110,7 +110,7 @@ public final class StandbyAdmission {
         && volume.releasedNodes().isEmpty()
         && volume.diverged().isEmpty()
         && (volume.node() == null
-            || (volume.missing()
+            || (volume.hasLostBoundCopy()
                 && VolumeLookup.pinnedServices(state, volume.name()).isEmpty()
                 && VolumeLookup.followers(state, volume.name()).findAny().isEmpty()));
   }

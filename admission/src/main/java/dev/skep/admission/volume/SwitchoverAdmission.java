@@ -10,6 +10,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeOperation.Moving;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.health.Switchover;
 import java.util.Objects;
@@ -42,7 +43,7 @@ public final class SwitchoverAdmission {
     requirePrimary(state, volume);
     if (Switchovers.isInProgress(volume)) {
       TransactionBuilder tx = new TransactionBuilder(request, MoveAdmission.OPERATION);
-      MoveAdmission.adjust(state, tx, Objects.requireNonNull(volume.move()), 0, ignoreBudget);
+      MoveAdmission.adjust(state, tx, Moving.of(volume).orElseThrow().move(), 0, ignoreBudget);
       return tx.build();
     }
     Switchover switchover = Switchover.of(state, volume).orElseThrow(() -> noStandby(name));

@@ -203,6 +203,21 @@ public record Volume(
     return move != null || hold != null;
   }
 
+  /** Returns whether a move or a failover is in progress. */
+  public boolean isRelocating() {
+    return move != null;
+  }
+
+  /** Returns whether a move or a failover is about to bind the volume to the given node. */
+  public boolean isRelocatingTo(Id other) {
+    return move != null && move.target().equals(other);
+  }
+
+  /** Returns whether a failover is in progress. */
+  public boolean isFailingOver() {
+    return move != null && move.failover() != null;
+  }
+
   /** Returns the failover in progress, or empty if there is none. */
   public Optional<Failover> failover() {
     return Optional.ofNullable(move).map(Move::failover);
@@ -212,6 +227,21 @@ public record Volume(
   public Optional<Id> joiningNode() {
     return Optional.ofNullable(move == null ? node : move.target())
         .filter(_ -> !networks.isEmpty());
+  }
+
+  /** Returns whether a backup run or restore holds the volume. */
+  public boolean isHeld() {
+    return hold != null;
+  }
+
+  /** Returns whether a restore holds the volume. */
+  public boolean isHeldForRestore() {
+    return hold != null && hold.until() == null;
+  }
+
+  /** Returns when the hold of a backup run expires, or empty if no run holds the volume. */
+  public Optional<Instant> holdExpiry() {
+    return Optional.ofNullable(hold).map(Hold::until);
   }
 
   /** Returns whether the given backup run or restore holds the volume. */
@@ -224,6 +254,26 @@ public record Volume(
     return hold == null
         ? failover().isPresent() ? "failing over" : "being moved"
         : hold.until() == null ? "being restored" : "being backed up";
+  }
+
+  /** Returns whether the volume is bound, but no container is known to have mounted it. */
+  public boolean awaitsFirstMount() {
+    return provisional;
+  }
+
+  /** Returns whether the volume is bound to a copy that can have data. */
+  public boolean isEstablished() {
+    return node != null && !provisional;
+  }
+
+  /** Returns whether the bound instance was deleted, even if another node has a newer copy. */
+  public boolean hasLostBoundCopy() {
+    return missing;
+  }
+
+  /** Returns the stamp that the bound instance must have, or empty until its node reports it. */
+  public Optional<VolumeStamp> expectedStamp() {
+    return stamped ? Optional.of(stamp()) : Optional.empty();
   }
 
   /** Returns whether the bound node does not have the current data. */

@@ -131,7 +131,7 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
         : of(state, task).stream()
             .filter(VolumeUse::conflictsWithHold)
             .flatMap(use -> state.volumeByName(use.name).stream())
-            .filter(volume -> volume.hold() != null)
+            .filter(Volume::isHeld)
             .findFirst();
   }
 

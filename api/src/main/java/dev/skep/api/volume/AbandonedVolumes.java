@@ -172,7 +172,7 @@ public final class AbandonedVolumes {
     return usesAtFullScale(service, spec).stream()
         .filter(VolumeUse::pins)
         .flatMap(use -> state.volumeByName(use.name()).stream())
-        .filter(volume -> volume.node() != null && !volume.provisional());
+        .filter(Volume::isEstablished);
   }
 
   /** The autoscaler cannot be asked for a confirmation, so its maximum counts from the start. */
@@ -230,7 +230,7 @@ public final class AbandonedVolumes {
     return Optional.of(
             "volume %s, which may lack the latest writes to volume %s,"
                 .formatted(name, bound.name()))
-        .filter(_ -> !bound.missing() || hasNewerCopy(state, bound, name));
+        .filter(_ -> !bound.hasLostBoundCopy() || hasNewerCopy(state, bound, name));
   }
 
   /** Returns whether a lost volume has a copy that precedes the named volume in its history. */

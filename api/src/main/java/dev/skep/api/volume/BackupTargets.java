@@ -51,7 +51,7 @@ public final class BackupTargets {
             ? List.of()
             : state
                 .volumes()
-                .filter(volume -> volume.node() != null && !volume.provisional())
+                .filter(Volume::isEstablished)
                 .map(Volume::name)
                 .filter(name -> Strings.matchesWildcard(entry, name))
                 .sorted()
@@ -168,7 +168,7 @@ public final class BackupTargets {
       return Optional.of("node " + node.meta().name() + " is down");
     }
     Optional<Volume> bound = state.volumeByName(target).filter(volume -> volume.node() != null);
-    if (bound.filter(Volume::missing).isPresent()) {
+    if (bound.filter(Volume::hasLostBoundCopy).isPresent()) {
       return Optional.of(describeLoss(VolumeRecovery.describeLoss(state, bound.get()), node));
     } else if (bound.map(Volume::former).isPresent()) {
       // After a failback, the snapshot would be the latest one, but lack the primary's last writes.

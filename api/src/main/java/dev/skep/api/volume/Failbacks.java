@@ -1,7 +1,6 @@
 package dev.skep.api.volume;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -13,6 +12,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +44,7 @@ public final class Failbacks {
    * changed copy can have writes that no primary has, so its failover is never undone.
    */
   public static Volume.@Nullable FormerPrimary formerPrimary(ClusterState state, Volume volume) {
-    if (volume.failover().filter(Failover::anyRound).isPresent()) {
+    if (FailingOver.of(volume).filter(FailingOver::acceptsAnyRound).isPresent()) {
       return null;
     } else if (volume.former() != null) {
       return volume.former();
@@ -91,12 +91,14 @@ public final class Failbacks {
       return List.of();
     }
     List<Volume> group =
-        Standbys.members(state, volume).stream().filter(it -> !it.provisional()).toList();
+        Standbys.members(state, volume).stream().filter(it -> !it.awaitsFirstMount()).toList();
     return group.stream().allMatch(it -> canReturn(state, it)) ? group : List.of();
   }
 
   private static boolean canReturn(ClusterState state, Volume volume) {
-    return volume.former() != null && volume.newer() == null && !isTakenOver(state, volume);
+    return volume.former() != null
+        && !VolumeBinding.isOutdated(volume)
+        && !isTakenOver(state, volume);
   }
 
   /** Returns the node that is ready and has the former primaries of all volumes of a group. */

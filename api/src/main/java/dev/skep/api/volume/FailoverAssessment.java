@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
@@ -303,9 +304,9 @@ public final class FailoverAssessment {
    */
   private Optional<Reason> findNewerBinding() {
     for (Volume volume : group) {
-      if (volume.newer() != null) {
+      if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)) {
         return Optional.of(
-            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), volume.newer().hostname()));
+            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), newer.hostname()));
       }
     }
     return VolumeRecovery.findAwaitedNode(

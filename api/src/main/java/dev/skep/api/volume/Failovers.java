@@ -40,7 +40,7 @@ public final class Failovers {
   /** Returns whether the primary is down, has left the cluster, or has lost one of the volumes. */
   public static boolean isPrimaryLost(ClusterState state, List<Volume> group) {
     return primary(state, group).filter(node -> !node.isDown()).isEmpty()
-        || group.stream().anyMatch(Volume::missing);
+        || group.stream().anyMatch(Volume::hasLostBoundCopy);
   }
 
   /**

@@ -80,7 +80,7 @@ public sealed interface HistoryPosition {
           stamp != null
               && stamp.volume().equals(volume.id())
               && !stamp.isSameInstance(volume.stamp());
-      return !volume.missing() ? new Primary() : rewound ? new Abandoned() : new Unknown();
+      return !volume.hasLostBoundCopy() ? new Primary() : rewound ? new Abandoned() : new Unknown();
     } else if (volume.releasedNodes().contains(node.id())
         || DivergedCopies.heldBy(volume, node).isPresent()
         || standby.retained().stream().anyMatch(it -> it.copy().node().equals(node.id()))) {

@@ -64,11 +64,7 @@ public final class IncompleteCopies {
    * delete it. An operation also owns a copy that it has found there, and replaces that itself.
    */
   public static boolean isOwnedByOperation(ClusterState state, Id node, String name) {
-    return state
-            .volumeByName(name)
-            .map(Volume::move)
-            .filter(it -> it.target().equals(node))
-            .isPresent()
+    return state.volumeByName(name).filter(it -> it.isRelocatingTo(node)).isPresent()
         || state
             .backups()
             .flatMap(ScheduledBackup::activeRestores)

@@ -236,7 +236,7 @@ public final class Standbys {
    * copy may be the only good copy, so nothing may overwrite or delete it.
    */
   public static boolean isPrimaryIntact(ClusterState state, Volume volume) {
-    return volume.stamped() && isPrimaryAvailable(state, volume);
+    return volume.expectedStamp().isPresent() && isPrimaryAvailable(state, volume);
   }
 
   private static boolean isPrimaryAvailable(ClusterState state, Volume volume) {

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The last known state of the copy to which a volume is bound. The bound node may be down, or may
@@ -40,6 +41,18 @@ public sealed interface VolumeBinding {
       return new Intact(volume.node());
     }
     return volume.provisional() ? new Provisional(volume.node()) : new Unstamped(volume.node());
+  }
+
+  /** Returns whether a volume's binding is {@link Outdated}. */
+  static boolean isOutdated(Volume volume) {
+    return of(volume) instanceof Outdated;
+  }
+
+  /** Returns the stamp that makes a volume's binding {@link Outdated}, if there is one. */
+  static Optional<VolumeStamp> newerStamp(Volume volume) {
+    return of(volume) instanceof Outdated outdated
+        ? Optional.of(outdated.newer())
+        : Optional.empty();
   }
 
   /**

@@ -158,7 +158,7 @@ public final class VolumeHistory {
       position = HistoryPosition.of(volume, node);
     } else {
       position =
-          volume != null && id.equals(volume.node()) && !volume.missing()
+          volume != null && id.equals(volume.node()) && !volume.hasLostBoundCopy()
               ? new HistoryPosition.Primary()
               : new HistoryPosition.Unknown();
     }
@@ -233,13 +233,13 @@ public final class VolumeHistory {
 
   private Role roleOfBoundCopy(
       Volume bound, @Nullable Node node, Presence presence, HistoryPosition position) {
-    if (bound.newer() != null) {
+    if (VolumeBinding.isOutdated(bound)) {
       return Role.OUTDATED;
     } else if (presence == Presence.ABSENT) {
       boolean lacksIt =
-          !bound.provisional() && node != null && node.description().lacksLocalVolume(name);
-      return bound.missing() || lacksIt ? Role.MISSING : Role.PRIMARY;
-    } else if (bound.missing()) {
+          !bound.awaitsFirstMount() && node != null && node.description().lacksLocalVolume(name);
+      return bound.hasLostBoundCopy() || lacksIt ? Role.MISSING : Role.PRIMARY;
+    } else if (bound.hasLostBoundCopy()) {
       return position instanceof HistoryPosition.Abandoned ? Role.OUTDATED : Role.RECREATED;
     }
     return Role.PRIMARY;

@@ -15,6 +15,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -51,7 +52,8 @@ public final class VolumeMoves {
   public static List<Volume> of(ClusterState state, Id attempt) {
     return state
         .volumes()
-        .filter(volume -> volume.move() != null && volume.move().attempt().equals(attempt))
+        .filter(
+            volume -> Relocation.of(volume).filter(it -> it.attempt().equals(attempt)).isPresent())
         .sorted(Comparator.comparing(Volume::name))
         .toList();
   }
@@ -76,9 +78,7 @@ public final class VolumeMoves {
    * name.
    */
   public static List<Volume> outdatedCompanions(ClusterState state, String name) {
-    return usedWith(state, name, _ -> true).stream()
-        .filter(volume -> volume.newer() != null)
-        .toList();
+    return usedWith(state, name, _ -> true).stream().filter(VolumeBinding::isOutdated).toList();
   }
 
   /** Returns the other candidates that tasks link to a volume, directly or not, sorted by name. */
@@ -234,7 +234,7 @@ public final class VolumeMoves {
   public static List<Pull> pulls(ClusterState state, Id node) {
     return state
         .volumes()
-        .filter(volume -> volume.move() != null && volume.move().target().equals(node))
+        .filter(volume -> volume.isRelocatingTo(node))
         .flatMap(volume -> pulls(state, volume))
         .distinct()
         .sorted(Comparator.comparing(Pull::id))
@@ -243,7 +243,7 @@ public final class VolumeMoves {
 
   /** Returns the images that the move of one volume needs on its target. */
   public static Stream<Pull> pulls(ClusterState state, Volume volume) {
-    return Stream.ofNullable(volume.move())
+    return Relocation.of(volume).map(Relocation::move).stream()
         .flatMap(move ->
             state
                 .servicesMounting(volume.name())
@@ -285,8 +285,7 @@ public final class VolumeMoves {
     return volumes
         .flatMap(volume ->
             Stream.concat(
-                Stream.ofNullable(volume.move()).map(Volume.Move::target),
-                Standbys.nodesOf(volume)))
+                Relocation.of(volume).map(Relocation::target).stream(), Standbys.nodesOf(volume)))
         .distinct();
   }
 

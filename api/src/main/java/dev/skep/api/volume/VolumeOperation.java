@@ -1,5 +1,6 @@
 package dev.skep.api.volume;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
@@ -67,8 +68,35 @@ public sealed interface VolumeOperation {
   /** A backup run that has no result for the volume yet, or that holds it. */
   record BackingUp(Phase phase) implements VolumeOperation {}
 
+  /** An operation that binds the volume to another node. */
+  sealed interface Relocation extends VolumeOperation {
+    /** Returns the move or failover of a volume, or empty if it has neither. */
+    static Optional<Relocation> of(Volume volume) {
+      return Optional.ofNullable(volume.move())
+          .map(it -> it.failover() == null ? new Moving(it) : new FailingOver(it, it.failover()));
+    }
+
+    /** Returns the stored record. */
+    Volume.Move move();
+
+    /** Returns the node that receives the binding. */
+    default Id target() {
+      return move().target();
+    }
+
+    /** Returns the ID that the volumes of one operation share. */
+    default Id attempt() {
+      return move().attempt();
+    }
+
+    /** Returns whether the copy may have been marked as complete, which cannot be undone. */
+    default boolean isSwitching() {
+      return move().phase() == Volume.Move.Phase.SWITCHING;
+    }
+  }
+
   /** A move that copies the data. A switchover is a move to the node of the standby copy. */
-  record Moving(Volume.Move move) implements VolumeOperation {
+  record Moving(Volume.Move move) implements Relocation {
     /** Returns the move of a volume, or empty if it has none or is failing over. */
     public static Optional<Moving> of(Volume volume) {
       return Optional.ofNullable(volume.move())
@@ -91,7 +119,7 @@ public sealed interface VolumeOperation {
    *
    * @param move the stored record, which names the standby's node, the attempt, and the copy
    */
-  record FailingOver(Volume.Move move, Failover failover) implements VolumeOperation {
+  record FailingOver(Volume.Move move, Failover failover) implements Relocation {
     /** Returns the failover of a volume, or empty if it has none. */
     public static Optional<FailingOver> of(Volume volume) {
       return Optional.ofNullable(volume.move())
@@ -100,15 +128,15 @@ public sealed interface VolumeOperation {
 
     @Override
     public Phase phase() {
-      if (move.phase() == Volume.Move.Phase.SWITCHING) {
+      if (isSwitching()) {
         return Phase.FAILOVER_SWITCHING;
       }
       return failover.fenced() ? Phase.FAILOVER_PROMOTING : Phase.FAILOVER_FENCING;
     }
 
-    /** Returns whether the copy may have been marked as complete, which cannot be undone. */
-    public boolean isSwitching() {
-      return phase() == Phase.FAILOVER_SWITCHING;
+    /** Returns whether the operator accepted a copy that has changed since its last round. */
+    public boolean acceptsAnyRound() {
+      return failover.anyRound();
     }
   }
 
@@ -143,8 +171,7 @@ public sealed interface VolumeOperation {
         .map(Volume::hold)
         .filter(hold -> restore.filter(it -> it.id().equals(hold.operation())).isEmpty())
         .ifPresent(_ -> all.add(new BackingUp(Phase.BACKUP_HOLDING)));
-    volume.flatMap(Moving::of).ifPresent(all::add);
-    volume.flatMap(FailingOver::of).ifPresent(all::add);
+    volume.flatMap(Relocation::of).ifPresent(all::add);
     restore.map(Restoring::new).ifPresent(all::add);
     return all.stream().filter(it -> phases.contains(it.phase())).toList();
   }

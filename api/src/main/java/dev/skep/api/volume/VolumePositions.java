@@ -12,7 +12,8 @@ public final class VolumePositions {
 
   /** Returns whether the leader marks a volume when it copies it. */
   public static boolean appliesTo(ClusterState state, Volume volume) {
-    return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY && volume.stamped();
+    return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY
+        && volume.expectedStamp().isPresent();
   }
 
   /** Returns the lowest counter that the bound copy can have, given its rounds and snapshots. */

@@ -268,7 +268,7 @@ public final class VolumeRecovery {
     if (volume == null
         || volume.standby() == null
         || volume.node() == null
-        || volume.newer() != null) {
+        || VolumeBinding.isOutdated(volume)) {
       return Optional.empty();
     }
     List<Volume> group = Standbys.members(state, volume);
@@ -333,7 +333,7 @@ public final class VolumeRecovery {
         last.snapshot().takenAt().truncatedTo(ChronoUnit.SECONDS),
         force(
             !lostNode.isEmpty()
-                || state.volumeByName(name).map(Volume::newer).isPresent()
+                || state.volumeByName(name).filter(VolumeBinding::isOutdated).isPresent()
                 || state
                     .volumeByName(name)
                     .filter(
@@ -474,7 +474,7 @@ public final class VolumeRecovery {
    * Returns whether the bound node has an earlier state of a volume instead of its current data.
    */
   public static boolean isRewound(ClusterState state, Volume volume) {
-    return volume.missing()
+    return volume.hasLostBoundCopy()
         && Optional.ofNullable(volume.node())
             .flatMap(state::node)
             .filter(node -> HistoryPosition.of(volume, node) instanceof HistoryPosition.Abandoned)

@@ -246,7 +246,7 @@ public final class BackupPlanner {
   }
 
   static Instant expiryOf(Volume held) {
-    return Optional.ofNullable(held.hold()).map(Volume.Hold::until).orElseThrow();
+    return held.holdExpiry().orElseThrow();
   }
 
   /**
@@ -279,7 +279,7 @@ public final class BackupPlanner {
       return new BackupStep.Fail(group, "a restore is in progress", false);
     } else if (group.stream()
             .flatMap(name -> state.volumeByName(name).stream())
-            .anyMatch(volume -> volume.hold() != null)
+            .anyMatch(Volume::isHeld)
         || isReserved(group)) {
       // The hold or capture of another backup can last much longer than the retries of a failure.
       return new BackupStep.Wait(group);

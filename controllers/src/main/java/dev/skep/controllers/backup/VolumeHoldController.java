@@ -29,7 +29,7 @@ public final class VolumeHoldController implements Controller<Id, Volume> {
   }
 
   private static Stream<Id> held(ClusterState state) {
-    return state.volumes().filter(volume -> volume.hold() != null).map(Volume::id);
+    return state.volumes().filter(Volume::isHeld).map(Volume::id);
   }
 
   @Override
@@ -45,7 +45,7 @@ public final class VolumeHoldController implements Controller<Id, Volume> {
         .resource(Kind.VOLUME, key)
         .map(Volume.class::cast)
         .filter(volume ->
-            volume.hold() != null && state.backups().noneMatch(backup -> needs(backup, volume)));
+            volume.isHeld() && state.backups().noneMatch(backup -> needs(backup, volume)));
   }
 
   private static boolean needs(ScheduledBackup backup, Volume volume) {

@@ -91,7 +91,7 @@ final class BackupHealth {
   private static Optional<HealthView> findLostVolume(ClusterState state, ScheduledBackup backup) {
     return BackupTargets.of(state, backup.spec()).stream()
         .flatMap(target -> state.volumeByName(target).stream())
-        .filter(Volume::missing)
+        .filter(Volume::hasLostBoundCopy)
         .filter(volume -> LastBackup.of(state, volume.name()).isPresent())
         .map(volume ->
             HealthView.degraded(
@@ -123,7 +123,7 @@ final class BackupHealth {
     Optional<Volume> lost = state.volumeByName(target).filter(Volume::isMissingOrOutdated);
     return HealthView.degraded(
         HealthReason.VOLUME_UNAVAILABLE,
-        lost.filter(Volume::missing)
+        lost.filter(Volume::hasLostBoundCopy)
             .map(it ->
                 "volume %s %s on node %s"
                     .formatted(target, VolumeRecovery.describeLoss(state, it), it.hostname()))

@@ -125,7 +125,7 @@ public final class BudgetForecast {
     return task.slotNode() != null
         || VolumeUse.bindings(state, task).stream()
             .anyMatch(volume ->
-                volume.move() == null
+                !volume.isRelocating()
                     && Switchover.of(state, volume).filter(Switchover::followsDrain).isEmpty());
   }
 

@@ -211,7 +211,7 @@ public final class ProgressDeadline {
   private Stream<Instant> ofDrain(Node node) {
     return Stream.concat(
         state.tasksOnNode(node.id()).flatMap(this::ofTask),
-        busyIf(state.volumes().anyMatch(it -> it.move() != null && node.id().equals(it.node()))));
+        busyIf(state.volumes().anyMatch(it -> it.isRelocating() && node.id().equals(it.node()))));
   }
 
   private Stream<Instant> ofTasks(Service service) {

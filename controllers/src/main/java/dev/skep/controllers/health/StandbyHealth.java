@@ -177,7 +177,7 @@ public record StandbyHealth(
     return "rounds wait for the move, failover or restore of volume "
         + volume.name()
         + VolumeMoves.findRunningJob(state, volume)
-            .filter(_ -> volume.move() != null)
+            .filter(_ -> volume.isRelocating())
             .flatMap(task -> state.spec(task.service()))
             .filter(spec -> spec.job() != null)
             .map(job ->

@@ -8,6 +8,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -40,8 +41,8 @@ final class ExpectedTasks {
 
   /** Returns the target of a move or failover, or the standby's node if the primary is unusable. */
   private static Optional<Id> nextNode(ClusterState state, Volume volume) {
-    if (volume.move() != null) {
-      return Optional.of(volume.move().target());
+    if (volume.isRelocating()) {
+      return Relocation.of(volume).map(Relocation::target);
     }
     List<Volume> group = List.of(volume);
     return Failovers.isPrimaryLost(state, group)

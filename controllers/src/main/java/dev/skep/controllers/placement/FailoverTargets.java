@@ -16,7 +16,6 @@ import dev.skep.api.volume.VolumeOperation.FailingOver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Checks whether the node of a standby copy can take over the tasks of its volumes. */
 public final class FailoverTargets {
@@ -96,18 +95,17 @@ public final class FailoverTargets {
    * Failovers can start at the same time. If they do not all fit, the order of their IDs decides.
    */
   private static boolean arrivesBefore(Volume other, Volume own, Node node) {
-    Volume.@Nullable Move move = other.move();
-    if (move == null) {
+    if (!other.isRelocating()) {
       return node.id().equals(other.node());
     }
     boolean comesLater =
         FailingOver.of(own)
             .flatMap(first ->
                 FailingOver.of(other)
-                    .filter(it ->
-                        !it.isSwitching() && move.attempt().compareTo(first.move().attempt()) >= 0))
+                    .filter(
+                        it -> !it.isSwitching() && it.attempt().compareTo(first.attempt()) >= 0))
             .isPresent();
-    return move.target().equals(node.id()) && !comesLater;
+    return other.isRelocatingTo(node.id()) && !comesLater;
   }
 
   private static ServiceSpec specOf(ClusterState state, Service service) {

@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.SlotKey;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.controllers.placement.TaskLayout.Member;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,7 +78,7 @@ public record MoveTargets(PlacementModel model, List<User> users) {
     MoveTargets targets = of(state, volumes);
     if (targets.hasRelatedServices()) {
       for (Volume other : state.volumes().filter(it -> !volumes.contains(it.name())).toList()) {
-        Optional.ofNullable(other.move())
+        Relocation.of(other)
             .flatMap(move -> state.node(move.target()))
             .ifPresent(node ->
                 new MoveTargets(targets.model, of(state, List.of(other.name())).users).move(node));

@@ -9,6 +9,8 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.volume.VolumeBinding;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
@@ -55,10 +57,10 @@ final class VolumePlacement {
       @Nullable Volume volume = state.volumeByName(use.name()).orElse(null);
       if (volume != null && volume.node() != null) {
         Optional<Node> node = state.node(volume.node());
-        if (node.isEmpty() && volume.newer() == null && volume.failover().isEmpty()) {
+        if (node.isEmpty() && !VolumeBinding.isOutdated(volume) && !volume.isFailingOver()) {
           return new Blocked(VolumeWaitReasons.nodeRemoved(state, volume));
         }
-        if (volume.move() != null && volume.move().stopsTasks()) {
+        if (Relocation.of(volume).filter(it -> it.move().stopsTasks()).isPresent()) {
           return new Blocked(VolumeWaitReasons.moving(volume));
         }
         Optional<Reason> problem = VolumeRecovery.findDataProblem(state, volume);

@@ -8,6 +8,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
 import java.util.List;
 import java.util.Locale;
@@ -15,7 +16,6 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Builds the wait reasons of tasks that wait for a volume. */
 public final class VolumeWaitReasons {
@@ -68,8 +68,8 @@ public final class VolumeWaitReasons {
   }
 
   static Reason moving(Volume volume) {
-    return volume
-        .failover()
+    return FailingOver.of(volume)
+        .map(FailingOver::failover)
         .map(failover ->
             ReasonCode.VOLUME_FAILING_OVER
                 .of(volume.name(), volume.hostname(), Failovers.seconds(failover.capturedAt()))
@@ -78,11 +78,10 @@ public final class VolumeWaitReasons {
   }
 
   static Reason held(Volume volume) {
-    Volume.@Nullable Hold hold = volume.hold();
-    if (hold == null) {
+    if (!volume.isHeld()) {
       return moving(volume);
     }
-    return (hold.until() == null ? ReasonCode.VOLUME_RESTORING : ReasonCode.VOLUME_BACKING_UP)
+    return (volume.isHeldForRestore() ? ReasonCode.VOLUME_RESTORING : ReasonCode.VOLUME_BACKING_UP)
         .of(volume.name());
   }
 

@@ -130,7 +130,7 @@ public final class ConcentrationCheck {
       List<Volume> volumes = VolumeUse.bindings(state, task);
       Optional.ofNullable(volumes.isEmpty() ? task.node() : volumes.getFirst().node())
           .flatMap(state::node)
-          .filter(node -> !node.evictsTasks() && volumes.stream().allMatch(it -> it.move() == null))
+          .filter(node -> !node.evictsTasks() && volumes.stream().noneMatch(Volume::isRelocating))
           .ifPresent(
               node -> replicas.add(new Replica(service, spec, task.slotKey(), node, volumes)));
     }

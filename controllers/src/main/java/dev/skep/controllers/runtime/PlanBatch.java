@@ -171,7 +171,8 @@ final class PlanBatch {
       case Mutation.DescribeNode describe -> assignedNodes.contains(describe.node());
       case Mutation.Put(Volume volume) ->
           !describedNodes.isEmpty()
-              || (volume.provisional() && mutations.stream().anyMatch(PlanBatch::canConfirmVolume));
+              || (volume.awaitsFirstMount()
+                  && mutations.stream().anyMatch(PlanBatch::canConfirmVolume));
       default -> false;
     };
   }

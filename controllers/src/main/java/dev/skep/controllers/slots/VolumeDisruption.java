@@ -10,6 +10,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -51,7 +52,7 @@ public final class VolumeDisruption {
   public static Optional<Reason> tryStopForMove(
       ClusterState state, BudgetClaim claim, List<Volume> volumes) {
     Volume first = volumes.getFirst();
-    Volume.Move move = Objects.requireNonNull(first.move());
+    Volume.Move move = Relocation.of(first).orElseThrow().move();
     Id source = Objects.requireNonNull(first.node());
     List<Task> tasks = stoppedTasks(state, source, volumes.stream().map(Volume::name).toList());
     if (BudgetOverride.covers(first.meta(), move.attempt())

@@ -29,7 +29,7 @@ public record VolumeStatus(Volume volume, boolean displaced) {
         : VolumeUse.of(state, task).stream()
             .filter(VolumeUse::followsBinding)
             .flatMap(use -> state.volumeByName(use.name()).stream())
-            .filter(volume -> volume.node() != null || volume.hold() != null)
+            .filter(volume -> volume.node() != null || volume.isHeld())
             .map(volume -> new VolumeStatus(volume, displaces(state, volume, task)))
             .max(Comparator.comparing(VolumeStatus::displaced));
   }
@@ -38,9 +38,9 @@ public record VolumeStatus(Volume volume, boolean displaced) {
   private static boolean displaces(ClusterState state, Volume volume, Task task) {
     return volume.blocksTasks()
         || !Objects.equals(volume.node(), task.node())
-        || volume.newer() != null
+        || VolumeBinding.isOutdated(volume)
         || VolumeRecovery.isRewound(state, volume)
-        || (volume.missing() && task.state() != TaskState.RUNNING);
+        || (volume.hasLostBoundCopy() && task.state() != TaskState.RUNNING);
   }
 
   /** Returns a phrase that explains why the task is displaced and can follow the task's name. */

@@ -62,7 +62,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
   }
 
   private static boolean needsAttention(ClusterState state, Volume volume) {
-    return volume.failover().isPresent()
+    return volume.isFailingOver()
         || volume.former() != null
         || hasOutcome(volume)
         || (volume.standby() != null

@@ -62,7 +62,7 @@ public final class VolumeTakeoverController
     return state
         .resource(Kind.VOLUME, key)
         .map(Volume.class::cast)
-        .filter(volume -> volume.move() == null)
+        .filter(volume -> !volume.isRelocating())
         .flatMap(volume ->
             VolumeCopies.successor(state, volume)
                 .or(() -> findBoundAgain(state, volume))

@@ -11,6 +11,7 @@ import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.IncompleteCopies.IncompleteCopy;
 import dev.skep.api.volume.OwnedVolumes;
 import dev.skep.api.volume.OwnedVolumes.Copy;
+import dev.skep.api.volume.VolumeBinding;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -86,8 +87,7 @@ public final class CleanupPlanner {
   }
 
   private static boolean isSafeElsewhere(ClusterState state, Volume volume, IncompleteCopy copy) {
-    return volume.stamped()
-        && !volume.isMissingOrOutdated()
+    return VolumeBinding.of(volume) instanceof VolumeBinding.Intact
         && Optional.ofNullable(volume.node())
             .filter(node -> !node.equals(copy.node().id()))
             .flatMap(state::node)

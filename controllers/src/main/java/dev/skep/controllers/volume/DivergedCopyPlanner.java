@@ -8,7 +8,9 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.VolumeBinding;
 import dev.skep.api.volume.VolumeOperation;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +52,7 @@ public final class DivergedCopyPlanner {
   public static List<Entry> renamable(ClusterState state) {
     return entries(state)
         .filter(it -> DivergedCopies.heldBy(it.volume(), it.node()).equals(Optional.of(it.copy())))
-        .filter(it -> it.volume().newer() == null)
+        .filter(it -> !VolumeBinding.isOutdated(it.volume()))
         .filter(it -> !isCompletingCopy(it))
         .filter(it -> findFailback(state, it.volume()).isEmpty())
         .filter(it -> VolumeUse.usersOn(state, it.node().id(), it.volume().name()).isEmpty())
@@ -80,8 +82,8 @@ public final class DivergedCopyPlanner {
 
   /** A host that has lost its data keeps its record, and a move or failover can return to it. */
   private static boolean isCompletingCopy(Entry entry) {
-    return Optional.ofNullable(entry.volume().move())
-        .filter(move -> move.phase() == Volume.Move.Phase.SWITCHING)
+    return Relocation.of(entry.volume())
+        .filter(Relocation::isSwitching)
         .filter(move -> move.target().equals(entry.node().id()))
         .isPresent();
   }

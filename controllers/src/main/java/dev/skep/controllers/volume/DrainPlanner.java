@@ -12,6 +12,7 @@ import dev.skep.api.value.Quantities;
 import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -143,7 +144,7 @@ public final class DrainPlanner {
   private void assign(VolumeGroup group, Measurements measurements) {
     Optional<Target> current =
         group.volumes().stream()
-            .flatMap(volume -> Stream.ofNullable(volume.move()))
+            .flatMap(volume -> Relocation.of(volume).stream())
             .flatMap(move -> Stream.ofNullable(targets.get(move.target())))
             .findFirst();
     if (current.isPresent()) {

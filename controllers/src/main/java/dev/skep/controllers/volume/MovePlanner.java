@@ -14,6 +14,7 @@ import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
@@ -133,7 +134,7 @@ public final class MovePlanner {
   }
 
   private Volume.Move move() {
-    return Objects.requireNonNull(volumes.getFirst().move());
+    return Relocation.of(volumes.getFirst()).orElseThrow().move();
   }
 
   /** A move must not delay the failover of a volume that has a standby. */
@@ -401,7 +402,7 @@ public final class MovePlanner {
 
   private MoveStep planSwitch() {
     List<String> copies =
-        volumes.stream().map(volume -> Objects.requireNonNull(volume.move()).copy()).toList();
+        volumes.stream().map(volume -> Relocation.of(volume).orElseThrow().move().copy()).toList();
     if (progress.stage() != Stage.MARKED) {
       return new MoveStep.MarkComplete(copies);
     } else if (progress.observed().isEmpty()) {

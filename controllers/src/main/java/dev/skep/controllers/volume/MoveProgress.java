@@ -9,6 +9,7 @@ import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.Moving;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -95,18 +96,19 @@ public record MoveProgress(
 
   /** Returns the initial progress of a volume's move, or empty if it is not being moved. */
   public static Optional<MoveProgress> start(ClusterState state, Volume volume, Instant now) {
-    return volume.node() == null || volume.move() == null || volume.failover().isPresent()
+    Volume.@Nullable Move move = Moving.of(volume).map(Moving::move).orElse(null);
+    return volume.node() == null || move == null
         ? Optional.empty()
         : Optional.of(
             new MoveProgress(
-                VolumeMoves.of(state, volume.move().attempt()).stream().map(Volume::name).toList(),
+                VolumeMoves.of(state, move.attempt()).stream().map(Volume::name).toList(),
                 volume.node(),
-                volume.move(),
+                move,
                 state.term(),
                 Stage.STARTED,
                 null,
                 Map.of(),
-                standbyCopies(state, volume.move()),
+                standbyCopies(state, move),
                 List.of(),
                 0,
                 false,

@@ -224,7 +224,7 @@ public final class StandbyPlanner {
     } else if (awaited.filter(Node::isDown).isPresent()) {
       return report(ReasonCode.VOLUME_UNCONFIRMED.of(group.name(), awaited.get().meta().name()));
     } else if (!snapshot.isReady(group.primary())
-        || volumes.stream().anyMatch(Volume::provisional)
+        || volumes.stream().anyMatch(Volume::awaitsFirstMount)
         || awaited.isPresent()) {
       return WAIT;
     }
@@ -419,7 +419,7 @@ public final class StandbyPlanner {
           attempt.failure.unreachable()
               || attempt.failure.reason().is(ReasonCode.CAPTURE_WRITER_STARTED)
               || attempt.failedStep instanceof StandbyStep.Reuse
-              || !volumes.stream().allMatch(Volume::stamped);
+              || volumes.stream().anyMatch(it -> it.expectedStamp().isEmpty());
       return early && failures < MAX_QUIET_FAILURES
           ? new StandbyStep.Retry()
           : fail(attempt.failure.reason());

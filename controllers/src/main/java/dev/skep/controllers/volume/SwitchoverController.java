@@ -144,7 +144,7 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
   private static boolean isDue(Switchover switchover) {
     @Nullable Node target = switchover.target();
     return switchover.volumes().stream()
-            .noneMatch(volume -> volume.move() != null || Switchovers.hasFailed(volume))
+            .noneMatch(volume -> volume.isRelocating() || Switchovers.hasFailed(volume))
         && (target == null || target.isDown() || target.status().state() == Node.State.READY);
   }
 

@@ -190,14 +190,14 @@ public final class VolumeAssignments {
     String name = volume.name();
     List<Task> users = VolumeUse.usersOn(state, node.id(), name);
     Requirement requirement;
-    if (volume.stamped() || volume.missing()) {
+    if (volume.expectedStamp().isPresent() || volume.hasLostBoundCopy()) {
       requirement = Requirement.STAMPED;
     } else {
       requirement = node.description().hasLocalVolume(name) ? Requirement.EXISTS : Requirement.NONE;
     }
     return new AssignedVolume(
         name,
-        (!volume.missing() || VolumeRecovery.isRewound(state, volume))
+        (!volume.hasLostBoundCopy() || VolumeRecovery.isRewound(state, volume))
             && (volume.isBusy() || isMounted(name) || users.stream().anyMatch(Task::shouldRun)),
         volume.stamp(),
         requirement,
@@ -209,9 +209,7 @@ public final class VolumeAssignments {
         waitFor(volume),
         List.of(),
         // The exchange of a restore resets the counter, which matters only if the restore fails.
-        volume.hold() != null && volume.hold().until() == null
-            ? 0
-            : VolumePositions.expected(state, volume),
+        volume.isHeldForRestore() ? 0 : VolumePositions.expected(state, volume),
         volume.former() != null);
   }
 
@@ -236,7 +234,7 @@ public final class VolumeAssignments {
     boolean sameHost = volume.hostname().equals(node.meta().name());
     boolean newer = found != null && found.bound() && found.supersedes(volume.stamp());
     boolean protect =
-        (volume.move() != null && volume.move().target().equals(node.id()))
+        volume.isRelocatingTo(node.id())
             || Switchovers.inheritedOn(volume, node.id()).isPresent()
             || mayHaveCompletedStandbyCopy(volume)
             || ((sameHost || newer) && isMounted(volume.name()));

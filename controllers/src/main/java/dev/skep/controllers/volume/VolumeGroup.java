@@ -135,6 +135,6 @@ record VolumeGroup(List<Volume> volumes, List<User> users) {
   }
 
   boolean isMoving() {
-    return volumes.stream().anyMatch(volume -> volume.move() != null);
+    return volumes.stream().anyMatch(Volume::isRelocating);
   }
 }

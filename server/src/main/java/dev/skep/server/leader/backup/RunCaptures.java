@@ -154,10 +154,6 @@ final class RunCaptures {
   }
 
   private static VolumeStamp stampOf(ClusterState state, String name) {
-    return state
-        .volumeByName(name)
-        .filter(Volume::stamped)
-        .map(Volume::stamp)
-        .orElse(VolumeCaptures.ANY_STAMP);
+    return state.volumeByName(name).flatMap(Volume::expectedStamp).orElse(VolumeCaptures.ANY_STAMP);
   }
 }

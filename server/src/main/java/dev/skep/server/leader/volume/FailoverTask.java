@@ -2,7 +2,6 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.api.Id;
-import dev.skep.api.model.Failover;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
@@ -61,8 +60,8 @@ public final class FailoverTask implements LeaderTask<Id> {
 
   @Override
   public boolean affects(Change change, ClusterState state) {
-    return (change.resource() instanceof Volume volume && volume.failover().isPresent())
-        || (change instanceof Change.Updated(Volume before, _) && before.failover().isPresent());
+    return (change.resource() instanceof Volume volume && volume.isFailingOver())
+        || (change instanceof Change.Updated(Volume before, _) && before.isFailingOver());
   }
 
   @Override
@@ -113,7 +112,7 @@ public final class FailoverTask implements LeaderTask<Id> {
         }
         case FailoverStep.Promote(List<Volume> selected, Id capture) -> {
           for (Volume volume : selected) {
-            if (volume.failover().filter(Failover::anyRound).isPresent()) {
+            if (FailingOver.of(volume).filter(FailingOver::acceptsAnyRound).isPresent()) {
               copies.promoteChanged(target(volume), capture);
             } else {
               copies.promote(target(volume), capture);

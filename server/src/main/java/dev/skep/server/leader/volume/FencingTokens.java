@@ -52,7 +52,7 @@ public interface FencingTokens {
         target.term(),
         target.volume(),
         volume ->
-            volume.move() == null
+            !volume.isRelocating()
                 && Stream.ofNullable(Standbys.of(volume).target())
                     .anyMatch(copy -> copy.id().equals(target.copy())));
   }

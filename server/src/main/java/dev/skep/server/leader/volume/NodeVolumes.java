@@ -136,7 +136,10 @@ public final class NodeVolumes implements AutoCloseable {
 
   /** Returns the stamp of a bound volume, or null if it has none or is not expected to have one. */
   @Nullable VolumeStamp stampOf(Volume volume) {
-    return volume.stamped() ? get(volumes -> volumes.stamp(volume.name())).orElse(null) : null;
+    return volume
+        .expectedStamp()
+        .flatMap(_ -> get(volumes -> volumes.stamp(volume.name())))
+        .orElse(null);
   }
 
   /**

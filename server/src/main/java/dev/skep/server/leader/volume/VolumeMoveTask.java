@@ -84,8 +84,8 @@ public final class VolumeMoveTask implements LeaderTask<String> {
 
   @Override
   public boolean affects(Change change, ClusterState state) {
-    return (change.resource() instanceof Volume volume && volume.move() != null)
-        || (change instanceof Change.Updated(Volume before, _) && before.move() != null);
+    return (change.resource() instanceof Volume volume && volume.isRelocating())
+        || (change instanceof Change.Updated(Volume before, _) && before.isRelocating());
   }
 
   @Override

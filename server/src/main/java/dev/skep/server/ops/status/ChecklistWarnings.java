@@ -147,7 +147,7 @@ final class ChecklistWarnings {
             .filter(service -> !expires(state, service))
             .flatMap(service -> state.tasksOfService(service.id()).filter(Task::shouldRun))
             .flatMap(task -> VolumeUse.bindings(state, task).stream())
-            .filter(volume -> !volume.provisional())
+            .filter(volume -> !volume.awaitsFirstMount())
             .map(Volume::name)
             .distinct()
             .filter(name -> scheduled.stream().noneMatch(backup -> backup.covers(name)))

@@ -151,7 +151,7 @@ public final class SnapshotSelection {
   }
 
   private boolean hasData(String name) {
-    return state.volumeByName(name).filter(Volume::missing).isEmpty()
+    return state.volumeByName(name).filter(Volume::hasLostBoundCopy).isEmpty()
         && BackupTargets.locate(state, name).stream().anyMatch(node -> !node.isDown());
   }
 

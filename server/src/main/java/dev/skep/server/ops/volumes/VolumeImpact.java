@@ -107,7 +107,7 @@ public final class VolumeImpact {
         .flatMap(task ->
             VolumeUse.bindings(state, task).stream()
                 .filter(other -> !other.name().equals(name) && !target.id().equals(other.node()))
-                .filter(other -> other.move() == null || !other.move().target().equals(target.id()))
+                .filter(other -> !other.isRelocatingTo(target.id()))
                 .map(other ->
                     "service %s also uses volume %s on node %s, and waits until you %s it to %s"
                         .formatted(

@@ -18,6 +18,7 @@ import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.api.wire.rest.VolumeView.MoveStatus;
 import dev.skep.controllers.volume.RemovalPlanner;
@@ -171,7 +172,7 @@ public final class VolumeOperations {
       List<String> moved =
           admitted.transaction().mutations().stream()
               .flatMap(it ->
-                  it instanceof Mutation.Put(Volume volume) && volume.move() != null
+                  it instanceof Mutation.Put(Volume volume) && volume.isRelocating()
                       ? Stream.of(volume.name())
                       : Stream.empty())
               .toList();
@@ -189,10 +190,10 @@ public final class VolumeOperations {
     for (Mutation mutation : preview.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(Volume volume)
           && volume.node() != null
-          && volume.move() != null) {
+          && volume.isRelocating()) {
         String name = volume.name();
         try (NodeVolumes source = connect(state, volume.node());
-            NodeVolumes target = connect(state, volume.move().target())) {
+            NodeVolumes target = connect(state, Relocation.of(volume).orElseThrow().target())) {
           source.requireMovable(name);
           source.requireNoStandaloneContainer(name);
           target.requireRemovable(name);
@@ -212,7 +213,7 @@ public final class VolumeOperations {
     Optional<String> first =
         state
             .volumeByName(name)
-            .map(Volume::move)
+            .flatMap(Relocation::of)
             .map(move -> VolumeMoves.of(state, move.attempt()).getFirst().name());
     Leadership.View leadership = store.leadership().view();
     if (first.isEmpty() || local || leadership.isSelf() || leadership.leader().isEmpty()) {

@@ -23,6 +23,8 @@ import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeHistory;
 import dev.skep.api.volume.VolumeHistory.Presence;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
+import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.StandbyView;
@@ -175,7 +177,7 @@ public final class VolumeViews {
         volume.map(this::move).orElse(null),
         volume.map(Volume::moveFailure).map(Reason::message).orElse(""),
         volume.map(Volume::moveFailure).map(ReasonView::of).orElse(null),
-        volume.filter(found -> found.hold() != null).map(Volume::activity).orElse(""),
+        volume.filter(Volume::isHeld).map(Volume::activity).orElse(""),
         List.copyOf(starting.getOrDefault(name, Set.of())),
         startErrors.getOrDefault(name, ""),
         pauses.get(name),
@@ -227,10 +229,10 @@ public final class VolumeViews {
   }
 
   private VolumeView.@Nullable Move move(Volume volume) {
-    if (volume.move() == null || volume.node() == null) {
+    if (!volume.isRelocating() || volume.node() == null) {
       return null;
     }
-    Volume.Move move = volume.move();
+    Volume.Move move = Relocation.of(volume).orElseThrow().move();
     Id source = volume.node();
     List<String> names = VolumeMoves.of(state, move.attempt()).stream().map(Volume::name).toList();
     boolean mounted =
@@ -238,9 +240,8 @@ public final class VolumeViews {
     return new VolumeView.Move(
         move.target().toString(),
         VolumeLookup.hostname(state, move.target()),
-        volume
-            .failover()
-            .map(failover -> failover.fenced() ? "promoting" : "fencing")
+        FailingOver.of(volume)
+            .map(it -> it.failover().fenced() ? "promoting" : "fencing")
             .orElse(!move.stopsTasks() ? "copying" : mounted ? "stopping" : "finishing"),
         names,
         move.bytesPerSecond(),
