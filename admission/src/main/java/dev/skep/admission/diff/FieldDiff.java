@@ -6,6 +6,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeSharing;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -67,6 +68,7 @@ public final class FieldDiff {
     ServiceSpec live = state.spec(service.id()).orElseThrow();
     return state.serviceRevision(applied).stream()
         .map(revision -> revision.spec().keepAutoscaledReplicas(live))
+        .map(spec -> VolumeSharing.inherit(live, spec))
         .map(spec -> spec.withTask(spec.task().withForceUpdate(live.task().forceUpdate())))
         .flatMap(spec -> changed(state, service, spec, null).stream())
         .map(FieldChange::path)

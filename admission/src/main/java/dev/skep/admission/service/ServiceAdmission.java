@@ -30,6 +30,7 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.state.VolumeSharing;
 import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
@@ -55,7 +56,7 @@ public final class ServiceAdmission {
                     request.transaction(), name -> state.serviceByName(name).isPresent()))
             : desired;
     TransactionBuilder tx = new TransactionBuilder(request, "service create");
-    ServiceSpec spec = references(state, tx).resolve(named);
+    ServiceSpec spec = references(state, tx).resolve(withVolumeSharing(state, tx, named));
     if (state.serviceByName(spec.name()).isPresent()) {
       throw alreadyExists(spec.name());
     }
@@ -93,7 +94,7 @@ public final class ServiceAdmission {
     checkMode(current, desired);
     AutoscaleAdmission.checkBounds(desired);
     TransactionBuilder tx = new TransactionBuilder(request, "service update");
-    ServiceSpec spec = references(state, tx).resolve(desired);
+    ServiceSpec spec = references(state, tx).resolve(withVolumeSharing(state, tx, desired));
     warnIfStackExpires(state, tx, spec);
     if (spec.equals(current)) {
       return resumeIfPaused(state, tx, service, spec);
@@ -138,6 +139,11 @@ public final class ServiceAdmission {
         || desired.isTriggeredJob() != current.isTriggeredJob()) {
       throw Rejection.unsupported("service mode change is not allowed");
     }
+  }
+
+  private static ServiceSpec withVolumeSharing(
+      ClusterState state, TransactionBuilder tx, ServiceSpec desired) {
+    return ReplicaVolumes.resolve(state, tx, desired, ReplicaVolumes.Origin.COMMAND);
   }
 
   private static ServiceReferences references(ClusterState state, TransactionBuilder tx) {
@@ -193,10 +199,12 @@ public final class ServiceAdmission {
       ClusterState state, Request request, String reference, long replicas) {
     Service service = ObjectLookup.service(state, reference);
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
-    ServiceSpec scaled = spec.withMode(scaled(spec.mode(), replicas));
+    TransactionBuilder tx = new TransactionBuilder(request, "scale");
+    ServiceSpec scaled =
+        withVolumeSharing(
+            state, tx, VolumeSharing.request(spec.withMode(scaled(spec.mode(), replicas))));
     Rejection.check("service " + scaled.name(), ServiceRules.checkCount(scaled));
     AutoscaleAdmission.checkBounds(scaled);
-    TransactionBuilder tx = new TransactionBuilder(request, "scale");
     if (scaled.equals(spec)) {
       tx.reportUnchanged(service);
       return tx.build();

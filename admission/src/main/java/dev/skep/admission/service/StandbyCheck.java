@@ -57,8 +57,8 @@ public final class StandbyCheck {
     for (VolumeUse use : VolumeUse.of(otherId, other, other.mode(), 1)) {
       if (!use.followsBinding() && follows(id, spec, use.name())) {
         throw Rejection.invalid(
-            ("volume %s of service %s cannot have a standby, because service %s also mounts it and is"
-                    + " global, has several replicas, or disables pinning; remove that mount or 'standby'")
+            ("volume %s of service %s cannot have a standby, because service %s also mounts it and has"
+                    + " a copy on each node or disables pinning; remove that mount or 'standby'")
                 .formatted(use.name(), spec.name(), other.name()));
       }
     }

@@ -23,14 +23,15 @@ final class VolumeWarnings {
       if (use.writable() && use.scope() == VolumeUse.Scope.SHARED) {
         warnings.add(
             ("service %s runs several tasks, so each node has its own copy of volume %s; if that is"
-                    + " intended, %s")
+                    + " intended, %s. To share one copy, see"
+                    + " docs/guides/volumes.md#share-files-between-replicas")
                 .formatted(spec.name(), use.name(), OPT_OUT));
       }
     }
     if (spec.update().order() == Order.START_FIRST
         || spec.rollback().order() == Order.START_FIRST) {
       uses.stream()
-          .filter(VolumeUse::pins)
+          .filter(VolumeUse::isExclusive)
           .findFirst()
           .ifPresent(use ->
               warnings.add(

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.ReplicaVolumes;
 import dev.skep.admission.service.ServiceReferences;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
@@ -114,7 +115,11 @@ public final class StackTransition {
     secrets.apply(desired.name(), desired.secrets(), staged.secrets());
     configs.apply(desired.name(), desired.configs(), staged.configs());
     ServiceReferences references = new ServiceReferences(networks, secrets, configs);
-    List<ServiceSpec> specs = desired.services().stream().map(references::resolve).toList();
+    List<ServiceSpec> specs =
+        desired.services().stream()
+            .map(spec -> ReplicaVolumes.resolve(state, tx, spec, ReplicaVolumes.Origin.FILE))
+            .map(references::resolve)
+            .toList();
     Map<String, Id> applied = stack.before().map(Stack.Revision::services).orElse(Map.of());
     StackServices services = new StackServices(state, tx, desired.name(), applied, prune, retry);
     services.apply(new FilledVolumes(state, tx).keepContent(specs));

@@ -47,7 +47,7 @@ class VolumeWarningsTest {
   }
 
   @Test
-  void scalingBeyondOneReplicaWarnsOnceAboutSeparateCopies() {
+  void replicasWithSwarmSemanticsWarnOnceAboutSeparateCopies() {
     assertThat(apply(1, volume("data"))).isEmpty();
     assertThat(apply(2, volume("data")))
         .singleElement()

@@ -40,6 +40,7 @@ public enum ChangeRisk {
   SUBNET_OVERLAP("A subnet overlaps a route of a host."),
   VOLUME_ABANDONED("Existing data is no longer available to a service."),
   VOLUME_MISSING("No node has an external volume."),
+  VOLUME_SHARED("Several replicas start to write to a volume that had one writer."),
   VOLUME_USAGE("A service mounts a volume in a way that puts its data at risk.");
 
   private final String meaning;

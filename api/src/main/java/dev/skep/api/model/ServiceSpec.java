@@ -61,6 +61,8 @@ import org.jspecify.annotations.Nullable;
  *     the tasks also wait for. Changing them does not restart tasks.
  * @param imageUpdate how the service follows its image tag, or null if it does not. Changing it
  *     does not restart tasks.
+ * @param sharesVolumes whether several tasks use one copy of each kept named volume, as in Compose,
+ *     instead of one copy on each node, as in Swarm. Changing it does not restart tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -81,7 +83,8 @@ public record ServiceSpec(
     @Nullable RolloutSpec rollout,
     @SinceLevel(2) @Nullable DisruptionSpec disruption,
     @SinceLevel(2) List<String> stackDependencies,
-    @SinceLevel(2) @Nullable ImageUpdateSpec imageUpdate)
+    @SinceLevel(2) @Nullable ImageUpdateSpec imageUpdate,
+    @SinceLevel(3) boolean sharesVolumes)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -119,7 +122,8 @@ public record ServiceSpec(
         null,
         null,
         List.of(),
-        null);
+        null,
+        false);
   }
 
   /** Returns whether the tasks wait for any service, in this stack or another. */

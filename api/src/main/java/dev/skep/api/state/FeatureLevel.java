@@ -51,6 +51,9 @@ public final class FeatureLevel {
   /** The level from which a removed stack is restored with its ID. */
   public static final int RESTORED_STACK_IDS = 2;
 
+  /** The level from which the replicas of a service can share one copy of a volume. */
+  public static final int SHARED_VOLUMES = 3;
+
   private static final int SUPPORTED = 3;
 
   private FeatureLevel() {}

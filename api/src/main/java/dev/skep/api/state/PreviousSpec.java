@@ -21,14 +21,15 @@ public final class PreviousSpec {
    * a forced update. An autoscaled service always keeps its count, within the previous bounds.
    *
    * <p>A port that is now on a loopback address keeps it, so a rollback never opens such a port.
-   * The dependencies on other stacks also remain, because they belong to the whole stack.
+   * The dependencies on other stacks also remain, because they belong to the whole stack. Replicas
+   * that share a volume continue to share it.
    */
   public static Optional<ServiceSpec> of(ClusterState state, Service service) {
     return Optional.ofNullable(service.previousRevision())
         .flatMap(state::serviceRevision)
         .map(previous -> {
           ServiceSpec current = state.spec(service.id()).orElseThrow();
-          return rollbackTarget(service, current, previous)
+          return VolumeSharing.inherit(current, rollbackTarget(service, current, previous))
               .keepAutoscaledReplicas(current)
               .withStackDependencies(current.stackDependencies());
         });

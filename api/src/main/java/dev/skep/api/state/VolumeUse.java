@@ -39,7 +39,9 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     SLOT,
     /** The service has at most one replica, or the job has at most one completion. */
     SINGLE,
-    /** The service is global or has several replicas, so each node has its own copy. */
+    /** Several tasks use one copy at the same time. See {@link VolumeSharing}. */
+    COMMON,
+    /** The service is global or has several replicas, and each node has its own copy. */
     SHARED,
     /** The mount is shared or disposable. See {@link TaskData}. */
     UNPINNED
@@ -47,7 +49,7 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
 
   /** Returns whether the task must run on the node to which the volume is bound, if it is bound. */
   public boolean followsBinding() {
-    return scope == Scope.SLOT || scope == Scope.SINGLE;
+    return scope == Scope.SLOT || scope == Scope.SINGLE || scope == Scope.COMMON;
   }
 
   /** Returns whether the task must not run while a backup or restore holds the volume. */
@@ -60,6 +62,11 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     return writable && followsBinding();
   }
 
+  /** Returns whether the task pins the volume, and no other task of its service may write to it. */
+  public boolean isExclusive() {
+    return pins() && scope != Scope.COMMON;
+  }
+
   /**
    * Returns the volumes that a task uses. The mounts come from the task's revision, and the number
    * of replicas comes from the service's current spec.
@@ -69,9 +76,13 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
         .serviceRevision(task.revision())
         .map(ServiceRevision::spec)
         .filter(spec -> !spec.task().container().mounts().isEmpty())
-        .map(spec ->
-            of(task.service(), spec, state.spec(task.service()).orElse(spec).mode(), task.slot()))
+        .map(spec -> of(task.service(), spec, state.spec(task.service()).orElse(spec), task.slot()))
         .orElse(List.of());
+  }
+
+  /** Returns the volumes that the tasks of an earlier spec use while another spec is current. */
+  public static List<VolumeUse> of(Id service, ServiceSpec spec, ServiceSpec current, int slot) {
+    return of(service, VolumeSharing.inherit(current, spec), current.mode(), slot);
   }
 
   /**
@@ -135,20 +146,26 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
             .findFirst();
   }
 
-  /**
-   * Returns whether the tasks of a spec pin volumes. Such a task must stop before its replacement
-   * starts, because both would write to the same files.
-   */
+  /** Returns whether the tasks of a spec pin volumes, which confines them to a node. */
   public static boolean pinsVolumes(ServiceSpec spec) {
     return !spec.task().container().mounts().isEmpty()
         && of(ANY_SERVICE, spec, spec.mode(), 1).stream().anyMatch(VolumeUse::pins);
   }
 
   /**
+   * Returns whether each task of a spec is the only writer of a pinned volume. Such a task must
+   * stop before its replacement starts, because both would write to the same files.
+   */
+  public static boolean hasExclusiveVolumes(ServiceSpec spec) {
+    return !spec.task().container().mounts().isEmpty()
+        && of(ANY_SERVICE, spec, spec.mode(), 1).stream().anyMatch(VolumeUse::isExclusive);
+  }
+
+  /**
    * Returns whether each replica of a spec has its own data, so that its slot keeps its addresses.
    */
   public static boolean hasStableIdentity(ServiceSpec spec) {
-    return !spec.isJob() && pinsVolumes(spec);
+    return !spec.isJob() && hasExclusiveVolumes(spec);
   }
 
   /** Returns whether the tasks of a spec mount a named local volume. */
@@ -224,12 +241,18 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     boolean perSlot = Placeholder.usesField(mount.source(), PlaceholderContext.SLOT_FIELD);
     return switch (mode) {
       case Mode.Global _, Mode.GlobalJob _ -> Scope.SHARED;
-      case Mode.Replicated(long replicas) -> scopeOf(perSlot, replicas);
-      case Mode.ReplicatedJob job -> scopeOf(perSlot, job.totalCompletions());
+      case Mode.Replicated(long replicas) -> scopeOf(spec, perSlot, replicas);
+      case Mode.ReplicatedJob job -> scopeOf(spec, perSlot, job.totalCompletions());
     };
   }
 
-  private static Scope scopeOf(boolean perSlot, long tasks) {
+  private static Scope scopeOf(ServiceSpec spec, boolean perSlot, long tasks) {
+    // The autoscaler and a canary add tasks without a change by the user.
+    if (spec.sharesVolumes()
+        && !perSlot
+        && (tasks > 1 || spec.autoscale() != null || spec.canary().isPresent())) {
+      return Scope.COMMON;
+    }
     return perSlot ? Scope.SLOT : tasks <= 1 ? Scope.SINGLE : Scope.SHARED;
   }
 }

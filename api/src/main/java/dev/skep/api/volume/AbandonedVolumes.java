@@ -185,10 +185,10 @@ public final class AbandonedVolumes {
   private static Optional<String> ofUnpinning(ServiceSpec next, Volume volume, VolumeUse use) {
     String template =
         switch (use.scope()) {
-          case SINGLE, SLOT -> "";
+          case SINGLE, SLOT, COMMON -> "";
           case SHARED ->
               "service %s would no longer be pinned to volume %s on node %s; keep one replica, or"
-                  + " share the files with object storage or NFS (see"
+                  + " let the replicas share the volume with 'skep apply' (see"
                   + " docs/guides/volumes.md#share-files-between-replicas). Otherwise the data is lost to"
                   + " the tasks on other nodes, and those on that node write to the same files";
           case UNPINNED ->

@@ -171,7 +171,8 @@ public final class VolumeMoves {
     List<VolumeUse> first = VolumeUse.of(service.id(), spec, spec.mode(), 1);
     boolean linksSlots =
         first.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SLOT)
-            && first.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SINGLE);
+            && first.stream()
+                .anyMatch(use -> use.followsBinding() && use.scope() != VolumeUse.Scope.SLOT);
     return Stream.concat(
             Stream.of(name), linksSlots ? state.volumes().map(Volume::name) : Stream.empty())
         .flatMap(volume -> VolumeUse.slotOf(service.id(), spec, volume).stream().boxed())

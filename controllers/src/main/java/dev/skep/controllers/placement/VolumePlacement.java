@@ -198,14 +198,14 @@ final class VolumePlacement {
     return new OnNode(names, first.getValue(), first.getKey());
   }
 
-  /** Returns the single-replica services that mount a volume. */
+  /** Returns the services whose tasks all follow the binding of a volume. */
   private List<Sharer> sharersOf(String name) {
     if (sharers == null) {
       Map<String, List<Sharer>> all = new HashMap<>();
       for (Service service : state.activeServices().toList()) {
         ServiceSpec spec = state.spec(service.id()).orElseThrow();
         for (VolumeUse use : VolumeUse.of(service.id(), spec, spec.mode(), 1)) {
-          if (use.scope() == VolumeUse.Scope.SINGLE) {
+          if (use.scope() == VolumeUse.Scope.SINGLE || use.scope() == VolumeUse.Scope.COMMON) {
             all.computeIfAbsent(use.name(), _ -> new ArrayList<>())
                 .add(new Sharer(spec, use.pins()));
           }
@@ -218,20 +218,29 @@ final class VolumePlacement {
 
   /**
    * Returns a volume to which a task must not write yet, because its predecessor may still be
-   * writing to it on the node. Predecessors are the other tasks of the same service, and the tasks
-   * of services that are being removed, such as an earlier deployment of the same stack.
+   * writing to it on the node. Predecessors are the other tasks of the same service, unless its
+   * replicas share the volume, and the tasks of services that are being removed, such as an earlier
+   * deployment of the same stack.
    */
   Optional<String> findVolumeInUse(Task task, Node node, List<String> volumes) {
     List<String> written = writtenVolumes(task).stream().filter(volumes::contains).toList();
-    return written.stream()
+    List<String> exclusive =
+        VolumeUse.of(state, task).stream()
+            .filter(use -> use.isExclusive() && written.contains(use.name()))
+            .map(VolumeUse::name)
+            .toList();
+    return exclusive.stream()
         .filter(name -> assignedInPass.contains(new ServiceVolume(task.service(), name)))
         .findFirst()
         .or(() ->
             state
                 .tasksOnNode(node.id())
                 .filter(other -> other.occupiesNode() && isPredecessor(other, task))
-                .flatMap(other -> writtenVolumes(other).stream())
-                .filter(written::contains)
+                .flatMap(other ->
+                    writtenVolumes(other).stream()
+                        .filter(
+                            (other.service().equals(task.service()) ? exclusive : written)
+                                ::contains))
                 .sorted()
                 .findFirst());
   }

@@ -93,7 +93,7 @@ public final class Canaries {
   private static Optional<String> findRouteObstacle(ServiceSpec old, ServiceSpec spec) {
     if (old.task().isolation().lease() != null) {
       return Optional.of("the old task is a singleton");
-    } else if (VolumeUse.pinsVolumes(old)) {
+    } else if (VolumeUse.hasExclusiveVolumes(old)) {
       return Optional.of("the old tasks are pinned to volumes");
     }
     return routedPorts(old).anyMatch(port -> routedPorts(spec).anyMatch(port::equals))

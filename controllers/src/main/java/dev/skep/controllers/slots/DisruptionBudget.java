@@ -104,7 +104,7 @@ public final class DisruptionBudget {
   private static OptionalInt limitOf(ClusterState state, Service service) {
     ServiceSpec spec = state.serviceRevision(service.revision()).orElseThrow().spec();
     long replicas = spec.replicas().orElse(0);
-    if ((spec.disruption() == null && (replicas < 2 || !VolumeUse.pinsVolumes(spec)))
+    if ((spec.disruption() == null && (replicas < 2 || !VolumeUse.hasExclusiveVolumes(spec)))
         || service.isRemoving()
         || OneTimeWork.isPerformedBy(state, service.id())) {
       return OptionalInt.empty();

@@ -12,14 +12,14 @@ public final class EffectivePolicy {
   private EffectivePolicy() {}
 
   /**
-   * Returns the update or rollback policy of a spec. The order is always {@code stop-first} if the
-   * tasks pin a volume, because two tasks would otherwise write to the same files.
+   * Returns the update or rollback policy of a spec. The order is always {@code stop-first} if each
+   * task is the only writer of a volume, because two tasks would otherwise write to the same files.
    *
    * @param status the service's update status, or null if there is none
    */
   public static UpdatePolicy of(ServiceSpec spec, @Nullable UpdateStatus status) {
     UpdatePolicy policy = spec.policyFor(status);
-    return policy.order() == Order.START_FIRST && VolumeUse.pinsVolumes(spec)
+    return policy.order() == Order.START_FIRST && VolumeUse.hasExclusiveVolumes(spec)
         ? new UpdatePolicy(
             policy.parallelism(),
             policy.delay(),

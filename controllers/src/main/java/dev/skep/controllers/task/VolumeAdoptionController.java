@@ -77,8 +77,7 @@ public final class VolumeAdoptionController
         .flatMap(current ->
             state
                 .revisionsOf(service)
-                .flatMap(
-                    revision -> VolumeUse.of(service, revision.spec(), current.mode(), 1).stream()))
+                .flatMap(revision -> VolumeUse.of(service, revision.spec(), current, 1).stream()))
         .anyMatch(VolumeUse::pins);
   }
 
@@ -91,9 +90,8 @@ public final class VolumeAdoptionController
             .sorted(Comparator.comparing(Task::slotKey).thenComparing(Task::id))
             .toList();
     return state.service(key).filter(service -> !service.isRemoving()).stream()
-        .flatMap(service ->
-            desired.stream()
-                .flatMap(task -> unbound(state, service, task, isOnlyTask(task, desired))))
+        .flatMap(
+            service -> desired.stream().flatMap(task -> unbound(state, service, task, desired)))
         // The new generation would supersede a newer copy on an awaited node.
         .filter(view ->
             VolumeRecovery.findAwaitedNode(state, List.of(view.volume().name()), null).isEmpty())
@@ -108,13 +106,18 @@ public final class VolumeAdoptionController
   }
 
   /**
-   * Returns the unbound volumes that a task pins.
-   *
-   * @param isOnlyTask whether the service has no other desired task. Until a scale-down has removed
-   *     the other tasks, it is unknown which copy of a shared volume remains in use.
+   * Returns whether the service uses no other copy of a volume than the task's. Until a scale-down
+   * has removed the other tasks, it is unknown which copy remains in use.
    */
+  private static boolean hasOnlyCopy(Task task, VolumeUse use, List<Task> desired) {
+    return use.scope() == VolumeUse.Scope.COMMON
+        ? desired.stream().allMatch(it -> it.node() == null || it.node().equals(task.node()))
+        : use.scope() == VolumeUse.Scope.SLOT || isOnlyTask(task, desired);
+  }
+
+  /** Returns the unbound volumes that a task pins, given the desired tasks of its service. */
   private static Stream<View> unbound(
-      ClusterState state, Service service, Task task, boolean isOnlyTask) {
+      ClusterState state, Service service, Task task, List<Task> desired) {
     return Optional.ofNullable(task.node())
         .flatMap(state::node)
         .filter(node -> task.state() == TaskState.RUNNING)
@@ -123,7 +126,7 @@ public final class VolumeAdoptionController
         .stream()
         .flatMap(node ->
             VolumeUse.of(state, task).stream()
-                .filter(use -> use.pins() && (isOnlyTask || use.scope() == VolumeUse.Scope.SLOT))
+                .filter(use -> use.pins() && hasOnlyCopy(task, use, desired))
                 .filter(use -> !VolumeCopies.hasNonLocalVolume(node, use.name()))
                 .map(
                     use -> state.volumeByName(use.name()).orElseGet(() -> create(state, task, use)))

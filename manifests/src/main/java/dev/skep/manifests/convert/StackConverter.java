@@ -15,6 +15,7 @@ import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.state.VolumeSharing;
 import dev.skep.api.validation.rules.PayloadRules;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
@@ -101,6 +102,9 @@ public final class StackConverter {
           StackDependencySection.read(file.mapping(), namespace.stack(), problems);
       services = new ImageUpdateConverter(definition).applyTo(converted);
       services.replaceAll(spec -> spec.withStackDependencies(stacks));
+    }
+    if (dialect.followsDockerCompose()) {
+      services.replaceAll(VolumeSharing::request);
     }
     return new DesiredStack(
         namespace.stack(),

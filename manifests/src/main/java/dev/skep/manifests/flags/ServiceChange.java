@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.state.VolumeSharing;
 import dev.skep.manifests.flags.ServiceFlag.Scope;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.List;
@@ -59,7 +60,7 @@ public final class ServiceChange {
             UpdatePolicy.defaults(),
             Endpoint.none(),
             List.of());
-    return change.applyTo(empty);
+    return VolumeSharing.request(change.applyTo(empty));
   }
 
   /**
@@ -73,7 +74,8 @@ public final class ServiceChange {
       throws InvalidFlagException {
     ServiceFlags.requireKnown(Scope.UPDATE, flags.keySet());
     ServiceChange change = new ServiceChange(flags);
-    return change.applyTo(current.withMode(change.updatedMode(current.mode())));
+    return VolumeSharing.request(
+        change.applyTo(current.withMode(change.updatedMode(current.mode()))));
   }
 
   /**

@@ -15,7 +15,7 @@ class CliAutoscaleTest {
   private static final String STACK =
       """
       name: shop
-      volumes: {data: {}}
+      volumes: {data: {name: "data-{{.Task.Slot}}"}}
       services:
         web:
           image: web:1
@@ -70,7 +70,7 @@ class CliAutoscaleTest {
           cpu: 70%      | requests_per_second: 5            | 8 | add one to x-skep.routes
           min: 2        | scale_up_window: 2h               | 8 | between 0s and 1h
           {resources:   | {mode: global, resources:         | 8 | only to replicated services
-          image: web:1  | image: web:1\\n    volumes: [data:/d] | 9 | pinned volume
+          image: web:1  | image: web:1\\n    volumes: [data:/d] | 9 | their own copies
           x-skep:       | x-skep:\\n      singleton: true     | 9 | remove 'autoscale' or 'singleton'
           """)
   void invalidSettingsAreRejectedWithTheirLine(String from, String to, int line, String message)

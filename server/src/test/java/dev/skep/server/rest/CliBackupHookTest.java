@@ -49,8 +49,8 @@ class CliBackupHookTest {
         .contains("environment.A")
         .doesNotContain("backup");
     assertThat(cli.runOk("get", "stack", "shop", "-o", "yaml")).contains("dump > all");
-    assertThat(cli.skep("service", "scale", "--detach", "shop_db=2").err())
-        .contains("x-skep.backup");
+    assertThat(cli.skep("service", "update", "-d", "--mount-rm", "/data", "shop_db").err())
+        .contains("'backup' has no effect");
   }
 
   @Test
@@ -84,7 +84,7 @@ class CliBackupHookTest {
           stop: true | max_pause: 1h | between 10ms and 1m
           stop: true | timeout: 25h | between 1s and 24h
           replicas: 1 | mode: replicated-job | not to jobs
-          replicas: 1 | replicas: 2 | pinned volume
+          replicas: 1 | mode: global | pinned volume
           data:/data | /srv:/data | named local volume
           """)
   void invalidHookIsRejectedAtItsLine(String valid, String invalid, String message)

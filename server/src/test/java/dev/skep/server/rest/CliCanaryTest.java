@@ -58,7 +58,7 @@ class CliCanaryTest {
   private static final String STACK =
       """
       name: shop
-      volumes: {data: {}}
+      volumes: {data: {name: "data-{{.Task.Slot}}"}}
       services:
         web:
           image: web:1

@@ -388,7 +388,7 @@ class CliLostVolumeTest {
   @Test
   void serviceChangesThatAbandonItsVolumeRequireForce() throws IOException {
     assertThat(needsForce("service scale -d shop_db=2"))
-        .contains("keep one replica", "NFS", "volumes.md#share-files-between-replicas");
+        .contains("keep one replica", "write to the same files in volume data on node node-2");
     assertThat(needsForce("service update -d --mount-rm /data shop_db"))
         .contains("no volume at /data");
     for (String changed : List.of("{name: dta}", "{name: data, x-skep: {pin: false}}")) {

@@ -202,7 +202,7 @@ class CliStandbyRoundsTest {
     assertThat(apply(1, "{standby: {failover: automatic}}").err())
         .contains("stack.yml:6", "'failover: automatic' requires 'singleton: true'");
     assertThat(cli.skep("service", "scale", "-d", "shop_db=2").err())
-        .contains("'standby' cannot copy volume data, because several replicas share its name");
+        .contains("will write to the same files in volume data");
     assertThat(state().activeSpecs().map(ServiceSpec::standby))
         .containsExactly(StandbySpec.every(Duration.ofHours(1)));
   }

@@ -772,7 +772,7 @@ class CliVolumeBackupTest {
                 "{data: {name: NAME}, uploads: {}, logs: {name: logs-NAME}, nfs: {driver_opts: {type: nfs, device: ':/x', o: addr=nas}}}")
             .replace(
                 "services:",
-                "services:\n  web: {image: web:1, volumes: ['uploads:/u', 'logs:/l', 'nfs:/n', /cache], deploy: {replicas: 2}}")
+                "services:\n  web: {image: web:1, volumes: ['uploads:/u', 'logs:/l', 'nfs:/n', /cache], deploy: {mode: global}}")
             .replace("NAME", name)
             .replace("HOOK", COMMAND));
     String[] warnings = {

@@ -133,6 +133,7 @@ final class OperationInvariant implements Invariant {
     if (isRollback
         && rollbackTargets(old, before, commit)
             .map(it -> keepsBudget ? it.withDisruption(before.disruption()) : it)
+            .map(it -> it.withSharesVolumes(spec.sharesVolumes()))
             .noneMatch(spec::equals)) {
       throw new InvariantViolation(
           NAME, updated.meta().name() + " rolled back to an unexpected spec: " + update);

@@ -260,7 +260,8 @@ final class SpecGenerator {
         null,
         null,
         List.of(),
-        null);
+        null,
+        false);
   }
 
   /** Generates at most one route, from so few names that services compete for them. */

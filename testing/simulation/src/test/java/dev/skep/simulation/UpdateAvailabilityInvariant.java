@@ -144,7 +144,7 @@ final class UpdateAvailabilityInvariant implements Invariant {
   private static boolean startsFirst(ServiceSpec spec, Service service) {
     RestartPolicy restart = spec.restart();
     return spec.policyFor(service.update()).order() == Order.START_FIRST
-        && !VolumeUse.pinsVolumes(spec)
+        && !VolumeUse.hasExclusiveVolumes(spec)
         && restart.condition() == RestartPolicy.Condition.ANY
         && restart.maxAttempts() == 0;
   }

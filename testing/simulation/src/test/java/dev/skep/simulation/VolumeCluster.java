@@ -92,7 +92,10 @@ final class VolumeCluster {
 
   private void defineServices() {
     ServiceSpec db = SpecModifier.volume("db-wal").apply(service("db", 1, "db"));
-    ServiceSpec files = service("files", 1, "files");
+    ServiceSpec files =
+        has(VolumeFeature.SHARING_REPLICAS)
+            ? service("files", 2, "files").withSharesVolumes(true)
+            : service("files", 1, "files");
     if (has(VolumeFeature.FAILOVERS) || has(VolumeFeature.FAULTY_HOSTS)) {
       db =
           db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
@@ -132,6 +135,7 @@ final class VolumeCluster {
                     spec.task().container().mounts().stream()
                         .map(mount -> mount.source().replace(SpecGenerator.SLOT, "" + slot))
                         .toList()))
+        .distinct()
         .toList();
   }
 

@@ -35,6 +35,8 @@ enum VolumeFeature {
    */
   FAULTY_HOSTS(0.4),
 
+  /** Two replicas share the volume {@code files}, and users update their service. */
+  SHARING_REPLICAS(0.4),
   /** All managers are lost once, and the cluster is restored or forced from an earlier state. */
   CLUSTER_RESTORES(0.3);
 

@@ -1,11 +1,16 @@
 package dev.skep.simulation;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.AssignedVolume;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -26,6 +31,9 @@ final class VolumeInstanceInvariant implements Invariant {
 
   /** The stamps that were recorded before a restore of the cluster state, which can lack them. */
   private final Set<VolumeStamp> recordedEarlier = new HashSet<>();
+
+  /** The services whose replicas share a volume, and therefore count as one writer. */
+  private final Set<Id> sharingServices = new HashSet<>();
 
   @Override
   public void onClusterRestored(ClusterState lost, ClusterState restored) {
@@ -71,11 +79,14 @@ final class VolumeInstanceInvariant implements Invariant {
         .isPresent();
   }
 
-  private static void checkSingleWriter(SimHost host) {
-    Set<String> written = new HashSet<>();
+  private void checkSingleWriter(SimHost host) {
+    Map<String, Id> writers = new HashMap<>();
     for (SimEngine.Container container : host.engine().containers()) {
+      Id service = container.task().service();
+      Id writer = sharingServices.contains(service) ? service : container.task().id();
       if (container.phase() == SimEngine.Phase.RUNNING
-          && !container.volumes().stream().allMatch(written::add)) {
+          && !container.volumes().stream()
+              .allMatch(name -> writers.computeIfAbsent(name, _ -> writer).equals(writer))) {
         throw new InvariantViolation(
             "a copy has only one writer", container.volumes() + " on " + host.name());
       }
@@ -84,7 +95,12 @@ final class VolumeInstanceInvariant implements Invariant {
 
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
-    hosts.forEach(VolumeInstanceInvariant::checkSingleWriter);
+    state
+        .services()
+        .map(Service::id)
+        .filter(id -> state.spec(id).filter(ServiceSpec::sharesVolumes).isPresent())
+        .forEach(sharingServices::add);
+    hosts.forEach(this::checkSingleWriter);
     for (Volume volume :
         state
             .volumes()

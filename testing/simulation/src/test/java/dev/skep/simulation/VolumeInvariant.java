@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
@@ -22,12 +23,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that no task runs without its data, and that a service never has two containers that write
- * to the same pinned volume. The location of the data is taken from the containers that actually
- * ran, not from the bindings. Only an operator's move or release, or a prune, changes it.
+ * to the same pinned volume, unless its replicas share it. The location of the data is taken from
+ * the containers that actually ran, not from the bindings. Only an operator's move or release, or a
+ * prune, changes it.
  */
 final class VolumeInvariant implements Invariant {
   /** The name of the host that has each volume's data, by volume name. */
@@ -35,6 +38,9 @@ final class VolumeInvariant implements Invariant {
 
   /** The volume of each task that had to stay with its data when it was assigned, by task ID. */
   private final Map<Id, Mount> pinnedTasks = new HashMap<>();
+
+  /** The services whose replicas have been allowed to write to a volume together. */
+  private final Set<Id> sharingServices = new HashSet<>();
 
   /** The node of each of those tasks. A restored cluster state can assign a task a second time. */
   private final Map<Id, Id> nodes = new HashMap<>();
@@ -53,7 +59,7 @@ final class VolumeInvariant implements Invariant {
         .map(mount -> mount.withSource(mount.source().replace(SpecGenerator.SLOT, "" + slot)));
   }
 
-  /** Returns the mount of a task that is the only replica of its service or has its own volume. */
+  /** Returns the mount of a task, unless each node of its service has its own copy. */
   static Optional<Mount> pinnedMount(Task task, ClusterState state) {
     List<Mount> mounts =
         state.serviceRevision(task.revision()).stream()
@@ -66,7 +72,20 @@ final class VolumeInvariant implements Invariant {
           case Mode.Global _, Mode.GlobalJob _ -> false;
         };
     return mountOf(mounts, task.slot())
-        .filter(mount -> single || mounts.getFirst().source().contains(SpecGenerator.SLOT));
+        .filter(mount ->
+            single
+                || isShared(task, mount, state)
+                || mounts.getFirst().source().contains(SpecGenerator.SLOT));
+  }
+
+  /** Returns whether the task's spec or the current one asks for one copy of a mount's volume. */
+  private static boolean isShared(Task task, Mount mount, ClusterState state) {
+    return Stream.concat(
+            state.serviceRevision(task.revision()).map(ServiceRevision::spec).stream(),
+            state.spec(task.service()).stream())
+        .filter(ServiceSpec::sharesVolumes)
+        .flatMap(spec -> spec.task().container().mounts().stream())
+        .anyMatch(it -> it.source().equals(mount.source()));
   }
 
   /** Returns whether a task's node has the volume that the task must stay with. */
@@ -101,7 +120,12 @@ final class VolumeInvariant implements Invariant {
             when before.node() == null && after.node() != null ->
             pinnedMount(after, commit.planned().orElseThrow().baseState())
                 .filter(mount -> !mount.readOnly())
-                .ifPresent(mount -> onAssigned(after, mount));
+                .ifPresent(mount -> {
+                  if (isShared(after, mount, commit.planned().orElseThrow().baseState())) {
+                    sharingServices.add(after.service());
+                  }
+                  onAssigned(after, mount);
+                });
         // A user can delete a copy just before the commit of a move that binds it.
         case Change.Deleted(Volume volume)
             when !volume.stamped()
@@ -213,7 +237,7 @@ final class VolumeInvariant implements Invariant {
                   .formatted(task, host.name(), volume, dataHost));
         }
         @Nullable Id other = writers.put(List.of(container.task().service(), volume), task);
-        if (other != null) {
+        if (other != null && !sharingServices.contains(container.task().service())) {
           throw new InvariantViolation(
               "a service has only one writer for a pinned volume",
               "%s and %s both write to volume %s".formatted(task, other, volume));

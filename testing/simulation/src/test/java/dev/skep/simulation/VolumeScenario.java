@@ -89,6 +89,7 @@ final class VolumeScenario implements Invariant {
       case SWITCHOVERS -> repeat(10_000, this::switchOver);
       case FAILOVERS -> repeat(6_000, this::failOver);
       case FAULTY_HOSTS -> repeat(8_000, this::breakHost);
+      case SHARING_REPLICAS -> repeat(40_000, this::updateSharingReplicas);
       case CLUSTER_RESTORES ->
           world.eventQueue().schedule(faults.between(0, 45_000), this::backUpCluster);
     }
@@ -164,6 +165,12 @@ final class VolumeScenario implements Invariant {
   private void updateImage(ServiceSpec spec, String image) {
     TaskSpec task = spec.task().withContainer(spec.task().container().withImage(image));
     world.submit(services.update(spec.name(), current -> current.withTask(task)));
+  }
+
+  private void updateSharingReplicas() {
+    cluster.services().stream()
+        .filter(ServiceSpec::sharesVolumes)
+        .forEach(spec -> updateImage(spec, SpecGenerator.image(random.below(3))));
   }
 
   private void restore() {

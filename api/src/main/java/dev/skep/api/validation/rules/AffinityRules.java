@@ -166,7 +166,9 @@ public final class AffinityRules {
     Map<String, List<Member>> users = new TreeMap<>();
     Set<String> pinned = new HashSet<>();
     for (Member member : members.values()) {
-      for (VolumeUse use : VolumeUse.of(ANY_SERVICE, member.spec, member.spec.mode(), 1)) {
+      // A file does not show whether a stored service keeps a copy on each node.
+      ServiceSpec spec = member.spec.withSharesVolumes(false);
+      for (VolumeUse use : VolumeUse.of(ANY_SERVICE, spec, spec.mode(), 1)) {
         List<Member> sharers = users.computeIfAbsent(use.name(), _ -> new ArrayList<>());
         if (use.followsBinding() && sharers.size() < MAX_GROUP) {
           sharers.add(member);

@@ -24,9 +24,11 @@ final class AutoscaleRules {
       return;
     }
     violations.require(spec.task().isolation().lease() == null, PATH, Rule.AUTOSCALE_SINGLETON);
-    // A shared volume is pinned only while its service has one replica.
+    // A volume with a copy on each node is pinned only while its service has one replica.
     violations.require(
-        !VolumeUse.pinsVolumes(spec.withMode(new Mode.Replicated(1))), PATH, Rule.AUTOSCALE_PINNED);
+        !VolumeUse.hasExclusiveVolumes(spec.withMode(new Mode.Replicated(1))),
+        PATH,
+        Rule.AUTOSCALE_PINNED);
     int min = autoscale.min();
     int max = autoscale.max();
     violations.require(min >= 1, PATH + ".min", Rule.AUTOSCALE_MIN);

@@ -125,6 +125,7 @@ public final class ComposePaths {
       List.of(
           "autoscale.",
           "backup.stop",
+          "sharesVolumes",
           ENGINE,
           CONTAINER + "mounts.",
           CONTAINER + "healthCheck.",

@@ -40,9 +40,11 @@ final class RolloutRules {
       return;
     }
     violations.require(spec.task().isolation().lease() == null, CANARY, Rule.CANARY_SINGLETON);
-    // A shared volume is pinned only while its service has one replica, and scaling is not checked.
+    // A volume with a copy on each node is pinned at one replica, and scaling is not checked.
     violations.require(
-        !VolumeUse.pinsVolumes(spec.withMode(new Mode.Replicated(1))), CANARY, Rule.CANARY_PINNED);
+        !VolumeUse.hasExclusiveVolumes(spec.withMode(new Mode.Replicated(1))),
+        CANARY,
+        Rule.CANARY_PINNED);
     violations.require(
         spec.endpoint().ports().stream().noneMatch(port -> port.mode() == PublishMode.HOST),
         CANARY,

@@ -145,7 +145,7 @@ public enum Rule {
       "a canary would be a second task of a singleton; remove 'canary' or 'singleton'"),
   CANARY_PINNED(
       "a canary cannot run with a pinned volume, because two tasks would then write to the same"
-          + " files; remove 'canary'"),
+          + " files; remove 'canary', or use two replicas if they can share the volume"),
   CANARY_HOST_PORT(
       "a canary would receive all connections to a host-mode port on its node; remove 'canary', or"
           + " publish the port in ingress mode"),
@@ -155,8 +155,8 @@ public enum Rule {
   AUTOSCALE_MODE("'autoscale' applies only to replicated services, not to global services or jobs"),
   AUTOSCALE_SINGLETON("a singleton has at most one replica; remove 'autoscale' or 'singleton'"),
   AUTOSCALE_PINNED(
-      "cannot autoscale a service with a pinned volume, because its replicas would not share the"
-          + " data; remove 'autoscale', or set the volume label dev.skep.pin to \"false\" if each"
+      "cannot autoscale a service whose replicas have their own copies of a volume, because they"
+          + " would not share the data; remove 'autoscale', or set the volume label dev.skep.pin to \"false\" if each"
           + " node can have its own copy"),
   AUTOSCALE_MIN("'min' must be at least 1; to stop an autoscaled service, scale it to 0"),
   AUTOSCALE_BOUNDS("'min' (%s) must not be greater than 'max' (%s)"),
@@ -178,12 +178,12 @@ public enum Rule {
       "'standby' copies only local volumes, but the driver or the options of volume %s store its"
           + " data elsewhere; use a local volume, or remove 'standby'"),
   STANDBY_SHARED(
-      "'standby' cannot copy volume %s, because several replicas share its name; keep one replica,"
-          + " or put {{.Task.Slot}} in the volume's name if each replica has its own data. For"
-          + " uploads, see docs/guides/volumes.md#share-files-between-replicas"),
+      "'standby' cannot copy volume %s, because each node has its own copy; scale the service to"
+          + " one replica first, or put {{.Task.Slot}} in the volume's name if each replica has its"
+          + " own data. For uploads, see docs/guides/volumes.md#share-files-between-replicas"),
   STANDBY_SINGLETON(
       "'failover: automatic' requires 'singleton: true', which stops the task on a lost node before"
-          + " another one starts"),
+          + " another one starts; a service with several replicas needs 'failover: manual'"),
   STANDBY_INTERVAL("'every' must be between 5s and 24h"),
   STANDBY_PAUSE("'max_pause' must be between 10ms and 1m, and not longer than 'every'"),
   STANDBY_AGE("'max_age' must be between 'every' (%ss) and 720h"),

@@ -48,6 +48,7 @@ public final class ComposeService {
       Set.of(
           "name",
           "swarmSyntax",
+          "sharesVolumes",
           "task.forceUpdate",
           "task.container.localBuild",
           "task.container.secrets.object",

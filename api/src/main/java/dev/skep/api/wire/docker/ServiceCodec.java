@@ -94,6 +94,7 @@ public final class ServiceCodec {
                 .withAutoscale(current.autoscale())
                 .withBackup(current.backup())
                 .withStandby(current.standby())
+                .withSharesVolumes(current.sharesVolumes())
                 .withRollout(current.rollout())
                 .withDisruption(current.disruption())
                 .withStackDependencies(current.stackDependencies())
@@ -155,7 +156,8 @@ public final class ServiceCodec {
         value.rollout(),
         value.disruption(),
         value.stackDependencies(),
-        value.imageUpdate());
+        value.imageUpdate(),
+        value.sharesVolumes());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

@@ -23,6 +23,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -58,7 +59,7 @@ class ServiceCodecTest {
         any.withTask(
                 any.task()
                     // Admission sets this field, and clients never see it.
-                    .withContainer(any.task().container().withLocalBuild(null))
+                    .withContainer(any.task().container().withLocalBuild(null).withData(Map.of()))
                     .withPlacement(
                         new Placement(
                             placement.constraints(),
@@ -71,6 +72,7 @@ class ServiceCodecTest {
             .withAutoscale(null)
             .withBackup(null)
             .withStandby(null)
+            .withSharesVolumes(false)
             .withRollout(null)
             .withDisruption(null)
             .withStackDependencies(List.of())
@@ -175,7 +177,9 @@ class ServiceCodecTest {
                 .readiness(current.task().container().readiness())
                 .postStart(current.task().container().postStart())
                 .preStop(current.task().container().preStop())
+                .data(current.task().container().data())
                 .build());
+    assertThat(changed.sharesVolumes()).isEqualTo(current.sharesVolumes());
     assertThat(changed.task().isolation()).isEqualTo(current.task().isolation());
     assertThat(changed.disruption()).isNotNull().isEqualTo(current.disruption());
     assertThat(changed.dependencies()).isEqualTo(current.dependencies());

@@ -132,7 +132,7 @@ final class AssignmentView {
             state.serviceRevision(task.revision()).map(ServiceRevision::spec).stream(),
             state.spec(task.service()).stream())
         .allMatch(spec ->
-            VolumeUse.pinsVolumes(spec)
+            VolumeUse.hasExclusiveVolumes(spec)
                 || (spec.update().order() != Order.START_FIRST
                     && spec.rollback().order() != Order.START_FIRST));
   }

@@ -237,7 +237,7 @@ final class ChecklistWarnings {
 
   /** Returns whether a second task can run next to the first one. */
   private static boolean canOverlap(ServiceSpec spec) {
-    return !VolumeUse.pinsVolumes(spec)
+    return !VolumeUse.hasExclusiveVolumes(spec)
         && spec.task().isolation().singletonLease().isEmpty()
         && spec.endpoint().ports().stream().allMatch(port -> port.mode() == PublishMode.INGRESS);
   }
