@@ -2,6 +2,8 @@ package dev.skep.agent.transfer;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.skep.net.netlink.FileHandle;
+import dev.skep.net.netlink.OpenFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ProtocolException;
@@ -70,6 +72,56 @@ final class Checksums {
    */
   List<Entry> read(Path names, Predicate<ListedFile> filter)
       throws IOException, InterruptedException {
+    return collect(
+        names,
+        filter,
+        paths -> {
+          try (OutputStream output = NulLines.create(names)) {
+            for (String path : paths) {
+              NulLines.write(output, path);
+            }
+          }
+          return parse(cksum(names), paths);
+        });
+  }
+
+  /**
+   * Like {@link #read(Path, Predicate)}, but skips holes, which cksum cannot do. The checksums are
+   * not comparable with those of cksum.
+   *
+   * @param meter receives the length of each read
+   */
+  List<Entry> readSparse(Path names, Predicate<ListedFile> filter, FileCopier.Meter meter)
+      throws IOException, InterruptedException {
+    return collect(names, filter, paths -> sumPages(paths, meter));
+  }
+
+  private Map<String, String> sumPages(Collection<String> paths, FileCopier.Meter meter)
+      throws IOException {
+    Map<String, String> sums = new HashMap<>();
+    try (FileTree files = new FileTree(sandbox.volume());
+        DataPages pages = new DataPages(meter)) {
+      for (String path : paths) {
+        try (FileHandle file = files.find(path)) {
+          if (file != null && file.status().isRegular()) {
+            long size = file.status().size();
+            try (OpenFile content = file.open(false)) {
+              sums.put(path, SparseCrc.of(pages.of(content, 0, size), size) + " " + size);
+            }
+          }
+        }
+      }
+    }
+    return sums;
+  }
+
+  /** Returns the checksums by path, and omits the files that could not be read. */
+  private interface Algorithm {
+    Map<String, String> sum(Collection<String> paths) throws IOException, InterruptedException;
+  }
+
+  private List<Entry> collect(Path names, Predicate<ListedFile> filter, Algorithm algorithm)
+      throws IOException, InterruptedException {
     requireBounded(Files.size(names));
     List<ListedFile> files = describe(names).stream().filter(filter).toList();
     if (files.isEmpty()) {
@@ -77,12 +129,7 @@ final class Checksums {
     }
     Map<String, String> pathsByInode = new LinkedHashMap<>();
     files.forEach(file -> pathsByInode.putIfAbsent(identity(file), file.path()));
-    try (OutputStream output = NulLines.create(names)) {
-      for (String path : pathsByInode.values()) {
-        NulLines.write(output, path);
-      }
-    }
-    Map<String, String> sums = parse(cksum(names), pathsByInode.values());
+    Map<String, String> sums = algorithm.sum(pathsByInode.values());
     List<Entry> entries = new ArrayList<>();
     for (ListedFile file : files) {
       String sum = sums.get(pathsByInode.get(identity(file)));

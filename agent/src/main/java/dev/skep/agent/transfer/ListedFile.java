@@ -172,6 +172,11 @@ record ListedFile(
     return isRegular() ? size : 0;
   }
 
+  /** Returns the size without the holes, which is positive unless the file is empty. */
+  long dataBytes() {
+    return isSparse() ? Math.max(1, blocks * BLOCK_BYTES) : contentBytes();
+  }
+
   /** Returns the disk usage, which the hard links of a file share. */
   long usedBytes() {
     return blocks * BLOCK_BYTES / (isLinked() ? links : 1);

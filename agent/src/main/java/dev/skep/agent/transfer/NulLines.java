@@ -10,6 +10,8 @@ import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads lines that end with a NUL byte. Each byte becomes one character. */
@@ -33,6 +35,17 @@ final class NulLines implements Closeable {
   /** Creates or replaces a file for {@link #write}. */
   static OutputStream create(Path file) throws IOException {
     return new BufferedOutputStream(Files.newOutputStream(file), BUFFER_BYTES);
+  }
+
+  /** Returns all lines of a file whose size is bounded. */
+  static List<String> readAll(Path file) throws IOException {
+    List<String> all = new ArrayList<>();
+    try (NulLines lines = new NulLines(file)) {
+      for (String line = lines.next(); line != null; line = lines.next()) {
+        all.add(line);
+      }
+    }
+    return all;
   }
 
   static void write(OutputStream output, String line) throws IOException {

@@ -66,7 +66,7 @@ final class PassPlan {
    * The work of a pass.
    *
    * @param files the number of files to copy
-   * @param changedBytes the total size of those files
+   * @param changedBytes the number of bytes that must be read of those files
    * @param neededBytes the disk usage of the original minus that of the copy
    */
   record Totals(long files, long changedBytes, long neededBytes) {}
@@ -153,9 +153,9 @@ final class PassPlan {
 
           void enqueue(ListedFile original, @Nullable ListedFile copy) throws IOException {
             files++;
-            changedBytes += original.contentBytes();
-            NulLines.write(
-                queue, key(original, copy) + " " + original.contentBytes() + " " + original.path());
+            long bytes = listing.sendsPages() ? original.dataBytes() : original.contentBytes();
+            changedBytes += bytes;
+            NulLines.write(queue, key(original, copy) + " " + bytes + " " + original.path());
           }
         };
     merge(selection);

@@ -128,7 +128,7 @@ final class RedoApplier implements AutoCloseable {
   private boolean verify(OpenFile content, ListedFile original) throws IOException {
     if (record.type() == RedoRecord.CHECKSUM) {
       require(mayVerify.test(original), "it has a checksum that was not requested");
-      if (record.number() != record.checksumOf(content, meter)) {
+      if (record.number() != RedoRecord.checksumOf(content, original.size(), meter)) {
         onDifference.accept(original);
         return false;
       }

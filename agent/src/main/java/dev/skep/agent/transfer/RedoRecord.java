@@ -115,17 +115,11 @@ final class RedoRecord implements AutoCloseable {
         "the redo log is damaged: " + problem + "; check the memory and disks of both nodes");
   }
 
-  /** Returns the CRC-32 of a file's content. This overwrites the payload. */
-  long checksumOf(OpenFile file, FileCopier.Meter meter) throws IOException {
-    CRC32 sum = new CRC32();
-    ByteBuffer view = payload.asByteBuffer();
-    long length = MAX_PAYLOAD_BYTES;
-    for (long offset = 0; length == MAX_PAYLOAD_BYTES; offset += length) {
-      meter.add(length);
-      length = file.read(payload, offset);
-      sum.update(view.clear().limit((int) length));
+  /** Returns the CRC-32 of a file's content. */
+  static long checksumOf(OpenFile file, long size, FileCopier.Meter meter) throws IOException {
+    try (DataPages pages = new DataPages(meter)) {
+      return SparseCrc.of(pages.of(file, 0, size), size);
     }
-    return sum.getValue();
   }
 
   @Override

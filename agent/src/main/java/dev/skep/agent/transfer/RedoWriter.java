@@ -82,7 +82,8 @@ final class RedoWriter implements AutoCloseable {
     try (OpenFile content = file.open(false)) {
       writeBlocks(content, blocks, status.size());
       if (verify) {
-        record.write(output, RedoRecord.CHECKSUM, record.checksumOf(content, meter), 0);
+        record.write(
+            output, RedoRecord.CHECKSUM, RedoRecord.checksumOf(content, status.size(), meter), 0);
       }
     }
     record.payload(metadata.length).copyFrom(MemorySegment.ofArray(metadata));

@@ -75,8 +75,9 @@ final class Rsync {
     options.add("--filter=-x security.selinux");
     // XFS also shows ACLs under these names, so deleting one would delete the copied ACL.
     options.add("--filter=-x trusted.SGI_ACL_*");
-    // The batch has only files that must be read, whatever their size and time.
-    options.addAll(List.of("--ignore-times", "--modify-window=-1"));
+    // The batch has only files that must be read, whatever their size and time, unless their
+    // content has already arrived.
+    options.addAll(List.of(batch.pages() ? "--size-only" : "--ignore-times", "--modify-window=-1"));
     // This is the default, but the server of rsync 3.2.3 does not always apply it.
     options.add("--no-whole-file");
     options.add("--timeout=" + TIMEOUT_SECONDS);

@@ -221,6 +221,41 @@ public final class TransferLink implements AutoCloseable {
     throw new ProtocolException("received a message inside a stream");
   }
 
+  /** Returns the next stream, which must be read to its end before anything else is received. */
+  InputStream readStream() {
+    return new InputStream() {
+      private ByteBuffer part = ByteBuffer.allocate(0);
+      private boolean ended;
+
+      @Override
+      public int read() throws IOException {
+        return hasMore() ? Byte.toUnsignedInt(part.get()) : -1;
+      }
+
+      @Override
+      public int read(byte[] bytes, int offset, int length) throws IOException {
+        if (length > 0 && !hasMore()) {
+          return -1;
+        }
+        int count = Math.min(length, part.remaining());
+        part.get(bytes, offset, count);
+        return count;
+      }
+
+      private boolean hasMore() throws IOException {
+        if (!ended && !part.hasRemaining()) {
+          Frame frame = TransferLink.this.read();
+          if (!frame.isStream()) {
+            throw new ProtocolException("received a message inside a stream");
+          }
+          part = ByteBuffer.wrap(frame.payload);
+          ended = frame.size() == 0;
+        }
+        return !ended;
+      }
+    };
+  }
+
   /** Sends a frame that another link has received. */
   public void send(Frame frame) throws IOException {
     write(

@@ -112,9 +112,15 @@ public sealed interface TransferMessage {
    * @param clockOffsetMillis the wall clock minus the monotonic clock, which only a step changes
    * @param settledSeconds the epoch second before which a ctime proves that any later write changes
    *     it, or 0 if no ctime does
+   * @param sendsPages whether the source has a {@link SparseSender}, which version 0.2.0 lacks
    */
-  record Listing(String bootId, long clockOffsetMillis, long settledSeconds)
-      implements TransferMessage {}
+  record Listing(String bootId, long clockOffsetMillis, long settledSeconds, boolean sendsPages)
+      implements TransferMessage {
+    /** Creates the listing of a source of this version. */
+    public Listing(String bootId, long clockOffsetMillis, long settledSeconds) {
+      this(bootId, clockOffsetMillis, settledSeconds, true);
+    }
+  }
 
   /**
    * Sent by the target before a stream of file names. Both nodes then run rsync for those files.
@@ -123,9 +129,16 @@ public sealed interface TransferMessage {
    * @param sparse whether the files have holes
    * @param doneBytes the size of the files in the earlier batches
    * @param totalBytes the size of the files in all batches
+   * @param pages whether a {@link SparseSender} first sends the content, so that rsync copies only
+   *     the metadata
    */
-  record Batch(boolean linked, boolean sparse, long doneBytes, long totalBytes)
-      implements TransferMessage {}
+  record Batch(boolean linked, boolean sparse, long doneBytes, long totalBytes, boolean pages)
+      implements TransferMessage {
+    /** Creates a batch whose content rsync copies. */
+    public Batch(boolean linked, boolean sparse, long doneBytes, long totalBytes) {
+      this(linked, sparse, doneBytes, totalBytes, false);
+    }
+  }
 
   /**
    * Sent after a batch by the target and then by the source, if its rsync has succeeded. The source

@@ -78,7 +78,7 @@ final class TransferSession implements CopyWriter {
   private volatile long token;
   private volatile boolean aborted;
   private boolean cancelled;
-  private long steps;
+  private final AtomicLong steps = new AtomicLong();
 
   /**
    * Leads to the other node of a pass, and is the control connection if the manager relays the
@@ -373,7 +373,7 @@ final class TransferSession implements CopyWriter {
    */
   private void reportStep() throws IOException {
     requireNotCancelled();
-    setProgress(new Copied(0, 0, ++steps));
+    setProgress(new Copied(0, 0, steps.incrementAndGet()));
   }
 
   private boolean hasWriters(String volume) throws RuntimeFailure {

@@ -157,7 +157,7 @@ final class VolumeReceiver {
     }
     try {
       if (totals.files() > 0) {
-        receiveBatches(plan, totals.changedBytes());
+        receiveBatches(plan, totals.changedBytes(), listing.sendsPages());
       }
     } catch (IOException e) {
       onFailure.run();
@@ -271,7 +271,7 @@ final class VolumeReceiver {
     AtomicFile.rename(state.resolve(NEXT_CHECKPOINT), state.resolve(CHECKPOINT));
   }
 
-  private void receiveBatches(PassPlan plan, long totalBytes)
+  private void receiveBatches(PassPlan plan, long totalBytes, boolean sendsPages)
       throws IOException, InterruptedException {
     sandbox.sort(state.resolve(QUEUE));
     long doneBytes = 0;
@@ -312,14 +312,12 @@ final class VolumeReceiver {
         if (!request.limited() && (kind & (PassPlan.LINKED | PassPlan.SPARSE)) == 0) {
           patch(largeFiles);
         }
-        receive(
-            plan,
+        boolean sparse = (kind & PassPlan.SPARSE) != 0;
+        Batch batch =
             new Batch(
-                (kind & PassPlan.LINKED) != 0,
-                (kind & PassPlan.SPARSE) != 0,
-                doneBytes,
-                totalBytes));
-        compareContent(plan, inodes);
+                (kind & PassPlan.LINKED) != 0, sparse, doneBytes, totalBytes, sparse && sendsPages);
+        receive(plan, batch);
+        compareContent(plan, batch, inodes);
         lastKey = key;
         doneBytes += bytes;
       }
@@ -345,10 +343,14 @@ final class VolumeReceiver {
    * @param inodes the listed inode of each original that has content, by path. If the source now
    *     has another one, rsync may have read another file, for example in a renamed directory.
    */
-  private void compareContent(PassPlan plan, Map<String, String> inodes)
+  private void compareContent(PassPlan plan, Batch batch, Map<String, String> inodes)
       throws IOException, InterruptedException {
     Map<String, String> pathsByLine = new HashMap<>();
-    for (Checksums.Entry copy : checksums.read(state.resolve(BATCH), _ -> true)) {
+    Path names = state.resolve(BATCH);
+    for (Checksums.Entry copy :
+        batch.pages()
+            ? checksums.readSparse(names, _ -> true, _ -> cancellation.check())
+            : checksums.read(names, _ -> true)) {
       String inode = inodes.get(copy.file().path());
       if (inode != null) {
         pathsByLine.put(copy.lineWith(inode), copy.file().path());
@@ -379,6 +381,12 @@ final class VolumeReceiver {
     link.send(batch);
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
+    }
+    if (batch.pages()) {
+      try (SparseReceiver receiver =
+          new SparseReceiver(link, sandbox.volume(), disk, cancellation)) {
+        receiver.receive(NulLines.readAll(state.resolve(BATCH)));
+      }
     }
     // The watch of the disk stops only the programs that are running when the disk fills up.
     disk.require(0);

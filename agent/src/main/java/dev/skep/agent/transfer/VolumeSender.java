@@ -7,6 +7,7 @@ import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.Listing;
 import dev.skep.agent.transfer.TransferMessage.RequestChanges;
 import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.net.netlink.FileHandle;
 import dev.skep.net.netlink.Libc;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -20,7 +21,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -76,7 +80,7 @@ final class VolumeSender {
     Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
     while (true) {
       Batch batch = nextBatch(volume);
-      send(batch);
+      send(batch, listing);
       sendChecksums(batch, listing);
     }
   }
@@ -152,11 +156,14 @@ final class VolumeSender {
         "expected a batch, but received " + message.getClass().getSimpleName());
   }
 
-  private void send(Batch batch) throws IOException, InterruptedException {
+  private void send(Batch batch, Listing listing) throws IOException, InterruptedException {
     try (OutputStream names = Files.newOutputStream(sandbox.root().resolve(Rsync.NAMES))) {
       link.receiveStream(names);
     }
     report(batch.doneBytes(), batch);
+    if (batch.pages()) {
+      sendPages(batch, listing);
+    }
     RsyncErrors errors = new RsyncErrors(request.live());
     try (ChildProcess rsync =
         sandbox.start(
@@ -175,20 +182,54 @@ final class VolumeSender {
     }
   }
 
+  private void sendPages(Batch batch, Listing listing) throws IOException {
+    Path names = sandbox.root().resolve(Rsync.NAMES);
+    Checksums.requireBounded(Files.size(names));
+    List<String> paths = NulLines.readAll(names);
+    FileCopier.Meter meter = meter(bytes -> report(batch.doneBytes() + bytes, batch));
+    try (SparseSender sender =
+        new SparseSender(link, sandbox.volume(), request.bytesPerSecond(), meter)) {
+      sender.send(paths);
+    }
+    if (request.live()) {
+      // rsync would read the holes of a file that is growing. The next pass copies it in any case.
+      try (FileTree files = new FileTree(sandbox.volume());
+          OutputStream settled = NulLines.create(names)) {
+        for (String path : paths) {
+          try (FileHandle file = files.find(path)) {
+            if (file != null && file.status().changed().seconds() < listing.settledSeconds()) {
+              NulLines.write(settled, path);
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns a meter that ends a canceled pass, and reports the sum of the lengths. */
+  private FileCopier.Meter meter(LongConsumer onTotal) {
+    AtomicLong total = new AtomicLong();
+    return bytes -> {
+      cancellation.check();
+      onTotal.accept(total.addAndGet(bytes));
+    };
+  }
+
   private void sendChecksums(Batch batch, Listing listing)
       throws IOException, InterruptedException {
     long done = doneBytes;
-    Checksums checksums =
-        new Checksums(
-            sandbox,
-            request.live(),
-            bytes -> onProgress.accept(new Copied(done, batch.totalBytes(), bytes)));
+    LongConsumer onChecked =
+        bytes -> onProgress.accept(new Copied(done, batch.totalBytes(), bytes));
+    Checksums checksums = new Checksums(sandbox, request.live(), onChecked);
+    Path names = sandbox.root().resolve(Rsync.NAMES);
     ByteArrayOutputStream lines = new ByteArrayOutputStream();
     // The next pass copies a file that is not settled in any case.
+    Predicate<ListedFile> settled =
+        file -> !request.live() || file.changedBefore(listing.settledSeconds());
     for (Checksums.Entry entry :
-        checksums.read(
-            sandbox.root().resolve(Rsync.NAMES),
-            file -> !request.live() || file.changedBefore(listing.settledSeconds()))) {
+        batch.pages()
+            ? checksums.readSparse(names, settled, meter(onChecked))
+            : checksums.read(names, settled)) {
       NulLines.write(lines, entry.line());
     }
     link.sendStream(new ByteArrayInputStream(lines.toByteArray()));
@@ -205,7 +246,9 @@ final class VolumeSender {
       return false;
     }
     long done = batch.doneBytes() + Long.parseLong(progress.group(1));
-    report(done, batch);
+    if (!batch.pages()) {
+      report(done, batch);
+    }
     return progress.group(2).isEmpty();
   }
 }

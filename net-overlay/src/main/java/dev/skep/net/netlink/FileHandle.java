@@ -227,15 +227,24 @@ public final class FileHandle implements AutoCloseable {
             "create the symbolic link",
             errno -> (int) SYMLINKAT.invokeExact(errno, target, descriptor, entry));
       } else {
-        long mode = status.type() | OWNER_ONLY;
-        Libc.call(
-            "create the file",
-            errno ->
-                (long)
-                    SYSCALL.invokeExact(
-                        errno, SYS_MKNODAT, (long) descriptor, entry, mode, status.device()));
+        createNode(entry, status.type(), status.device());
       }
     }
+  }
+
+  /** Creates an empty regular file in this directory that only its owner can access. */
+  public void createFile(String name) {
+    try (Arena arena = Arena.ofConfined()) {
+      createNode(component(arena, name), S_IFREG, 0);
+    }
+  }
+
+  private void createNode(MemorySegment entry, int type, long device) {
+    long mode = type | OWNER_ONLY;
+    Libc.call(
+        "create the file",
+        errno ->
+            (long) SYSCALL.invokeExact(errno, SYS_MKNODAT, (long) descriptor, entry, mode, device));
   }
 
   /** Creates an entry in this directory that is a hard link to an entry of another directory. */

@@ -304,6 +304,91 @@ class RsyncTransferIT {
   }
 
   @Test
+  void finalPassDoesNotReadHoles() throws Exception {
+    shell(original, "truncate -s 2G map; echo old | dd of=map conv=notrunc");
+    pass(Pass.LIVE);
+    shell(original, "echo new | dd of=map conv=notrunc; echo end >> map");
+    long readBefore = bytesReadByThisProcess();
+
+    Result result = pass(Pass.FINAL);
+
+    assertThat(bytesReadByThisProcess() - readBefore).isLessThan(100 * MIB);
+    assertThat(result.changedBytes()).isLessThan(MIB);
+    assertThat(shell(copy, "head -c 4 map; tail -c 4 map; stat -c %s map"))
+        .isEqualTo("new\nend\n2147483652\n");
+  }
+
+  /** Includes the child processes that have ended (proc_pid_io(5)). */
+  private static long bytesReadByThisProcess() throws IOException {
+    return Long.parseLong(
+        Files.readAllLines(Path.of("/proc/self/io")).getFirst().substring("rchar: ".length()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void sparseFilesKeepTheirHolesLinksAndAttributes(boolean relays) throws Exception {
+    tickets = relays ? (_, _) -> Optional.empty() : connections;
+    shell(
+        original,
+        """
+        mkdir dir; head -c 3M /dev/urandom | tee punched dir/linked split shrunk > filled
+        truncate -s 9M punched dir/linked split shrunk empty; ln dir/linked second; ln split parted
+        """);
+    pass(Pass.LIVE);
+    shell(
+        original,
+        """
+        fallocate -p -o 4096 -l 1M punched; truncate -s 5000 shrunk; truncate -s 2M shrunk
+        echo x | dd of=second conv=notrunc; ln second dir/third; chown 5:6 second; chmod 4750 second
+        rm parted; cp --sparse=always split parted; echo y | dd of=parted conv=notrunc
+        truncate -s 0 filled; truncate -s 3M filled; printf z >> filled
+        """);
+
+    assertThat(pass(Pass.FINAL).sentBytes()).isLessThan(7 * MIB);
+
+    assertIdentical();
+    assertThat(Long.parseLong(shell(copy, "stat -c %b filled").strip())).isLessThan(100);
+    settle();
+  }
+
+  @Test
+  void wrongPageOfASparseFileFailsAFinalPass() throws Exception {
+    shell(original, "seq -f 'genuine %g' 999 > file; truncate -s 1M file");
+    connector.intercept((frame, to) ->
+        to.output()
+            .write(
+                new String(frame, ISO_8859_1).replace("genuine", "altered").getBytes(ISO_8859_1)));
+    String files = python(original, DESCRIBE);
+
+    assertThatThrownBy(() -> pass(Pass.FINAL)).hasMessageContaining("content of the copy differs");
+
+    assertNextPassCopies(files);
+  }
+
+  @Test
+  void rsyncCopiesSparseFilesFromASourceThatSendsNoPages() throws Exception {
+    shell(original, "head -c 1M /dev/urandom > map; truncate -s 8M map");
+    connector.intercept((frame, to) ->
+        to.output()
+            .write(
+                new String(frame, ISO_8859_1)
+                    .replace("sendsPages", "otherField")
+                    .getBytes(ISO_8859_1)));
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isEqualTo(8 * MIB);
+
+    assertIdentical();
+  }
+
+  @Test
+  void bandwidthLimitAppliesToSparseFiles() throws Exception {
+    shell(original, "head -c 2M /dev/urandom > map; truncate -s 8M map");
+
+    assertThat(transfer.copy(request(Pass.LIVE, 1, MIB), _ -> {}).duration())
+        .isGreaterThan(Duration.ofMillis(1_500));
+  }
+
+  @Test
   @Tag("scenario")
   void volumeThatContainsAMountIsRejected() throws Exception {
     mountTmpfs(Files.createDirectory(original.resolve("w al")), "1m");

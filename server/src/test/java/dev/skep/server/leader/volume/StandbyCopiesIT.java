@@ -409,7 +409,7 @@ class StandbyCopiesIT {
         new FutureTask<>(
             () -> shell(copy, "touch -r file ../time; echo 2 > file; touch -r ../time file"));
     connector.beforeEachWrite(() -> {
-      if (hasTemporaryFile()) {
+      if (Files.exists(copy.resolve("z"))) {
         change.run();
       }
     });
@@ -417,11 +417,6 @@ class StandbyCopiesIT {
     assertThatThrownBy(() -> copies.send(SOURCE, TARGET, round, Optional.empty(), _ -> {}))
         .hasMessageContaining("another process is changing the standby copy");
     assertThat(copies.rounds(TARGET)).isEmpty();
-  }
-
-  private boolean hasTemporaryFile() {
-    String[] names = copy.toFile().list((_, name) -> name.startsWith(".z."));
-    return names != null && names.length > 0;
   }
 
   @Test
