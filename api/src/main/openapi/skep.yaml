@@ -3479,6 +3479,26 @@ paths:
             application/vnd.docker.multiplexed-stream:
               schema: { type: string, format: binary }
         default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [logs]
+      operationId: archiveLocalLog
+      summary: Archive the log of a stopped task on this node
+      description: >-
+        A manager calls this before it removes the task's container along with a volume. Other containers are ignored.
+        Also available on workers.
+      parameters:
+        - name: container
+          in: path
+          required: true
+          description: The ID of the container.
+          schema: { type: string }
+      responses:
+        "200":
+          description: An empty list.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NodeLogPage" }
+        default: { $ref: "#/components/responses/Error" }
   /usage:
     get:
       tags: [usage]

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -129,6 +130,25 @@ public final class ContainerLogs {
         warn(container, e);
       }
     });
+  }
+
+  /**
+   * Archives the log of a task's container unless it can still grow, because a log is archived only
+   * once.
+   *
+   * @param errors returns the error of a task, or an empty string
+   */
+  static void archiveStoppedTask(
+      DockerEngine engine,
+      InspectContainerResponse container,
+      Function<Id, String> errors,
+      LogArchive archive) {
+    Map<String, String> labels = orEmpty(container.getConfig().getLabels());
+    if (Labels.isTask(DockerRuntime.stripLeadingSlash(orEmpty(container.getName())), labels)
+        && !Boolean.TRUE.equals(container.getState().getRunning())) {
+      String error = Id.tryParse(labels.getOrDefault(Labels.TASK_ID, "")).map(errors).orElse("");
+      archive(engine, container, error, false, archive).ifPresent(Runnable::run);
+    }
   }
 
   private static void warn(InspectContainerResponse container, Exception failure) {

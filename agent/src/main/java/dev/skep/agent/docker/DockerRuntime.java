@@ -66,6 +66,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -162,7 +163,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
     this.commands = new LifecycleCommands(engine);
     this.networks = new OverlayNetworks(engine, settings.node(), bridges, settings.procRoot());
-    this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
+    this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node(), logs);
     this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
     this.localVolumes = new LocalVolumes(engine);
     this.validator = new TaskValidator(engine, localVolumes, settings.node());
@@ -647,6 +648,14 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public Optional<LogStore> archivedLogs() {
     return logs.map(LogStore.class::cast);
+  }
+
+  @Override
+  public void archiveLog(String container, Function<Id, String> errors) throws RuntimeFailure {
+    Optional<InspectContainerResponse> found = find(container);
+    if (logs.isPresent() && found.isPresent()) {
+      ContainerLogs.archiveStoppedTask(engine, found.get(), errors, logs.get());
+    }
   }
 
   private void removeContainer(String name, boolean withVolumes) throws RuntimeFailure {

@@ -2,6 +2,7 @@ package dev.skep.agent.docker;
 
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.agent.transfer.VolumeLocator;
@@ -16,8 +17,14 @@ import java.util.Optional;
  * Finds the volumes of the Docker Engine on this host. It keeps no connection between calls.
  *
  * @param address the engine's address, such as {@code unix:///a.sock}
+ * @param logs keeps the logs of the stopped tasks that are removed along with a volume
  */
-public record DockerVolumeLocator(String address) implements VolumeLocator {
+public record DockerVolumeLocator(String address, LogArchiver logs) implements VolumeLocator {
+  /** Creates a locator that archives no logs. */
+  public DockerVolumeLocator(String address) {
+    this(address, LogArchiver.NONE);
+  }
+
   @Override
   public Optional<StoredVolume> find(String name) throws RuntimeFailure {
     try (DockerVolumeStore store = new DockerVolumeStore(address)) {
@@ -40,7 +47,7 @@ public record DockerVolumeLocator(String address) implements VolumeLocator {
 
   @Override
   public VolumeStore connect() {
-    return new DockerVolumeStore(address);
+    return new DockerVolumeStore(address, logs);
   }
 
   @Override

@@ -11,6 +11,7 @@ import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.VolumeOptions;
 import dev.skep.agent.docker.PauseContainers.Role;
 import dev.skep.agent.docker.VolumeListing.Entry;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
@@ -47,12 +48,22 @@ public final class DockerVolumeStore implements VolumeStore {
 
   private final DockerEngine engine;
   private final PauseContainers helpers;
+  private final LogArchiver logs;
   private final BooleanSupplier diskFull;
   private final ContainerRunner.NodeEnvironmentSource environment;
 
-  /** Creates a store that connects on first use to an address such as {@code unix:///a.sock}. */
+  /** Creates a store that archives no logs. */
   public DockerVolumeStore(String address) {
-    this(address, () -> false, Map::of);
+    this(address, LogArchiver.NONE);
+  }
+
+  /**
+   * Creates a store that connects on first use to an address such as {@code unix:///a.sock}.
+   *
+   * @param logs keeps the logs of the stopped tasks that are removed along with a volume
+   */
+  public DockerVolumeStore(String address, LogArchiver logs) {
+    this(address, logs, () -> false, Map::of);
   }
 
   /**
@@ -61,7 +72,11 @@ public final class DockerVolumeStore implements VolumeStore {
    * @param diskFull returns whether the disk is too full for a pull; may block
    */
   public DockerVolumeStore(
-      String address, BooleanSupplier diskFull, ContainerRunner.NodeEnvironmentSource environment) {
+      String address,
+      LogArchiver logs,
+      BooleanSupplier diskFull,
+      ContainerRunner.NodeEnvironmentSource environment) {
+    this.logs = logs;
     this.environment = environment;
     this.diskFull = diskFull;
     this.engine = new DockerEngine(address, DockerEngine.Timeouts.defaults());
@@ -225,6 +240,10 @@ public final class DockerVolumeStore implements VolumeStore {
     try {
       for (int attempt = 1; ; attempt++) {
         List<Container> containers = containersOf(name);
+        // This can take seconds, so it precedes the checks.
+        containers.stream()
+            .filter(it -> Labels.isTask(nameOf(it), orEmpty(it.getLabels())))
+            .forEach(task -> logs.archiveLog(task.getId()));
         Optional<StoredVolume> volume = inspect(name);
         if (volume.isEmpty()) {
           return;
@@ -232,6 +251,7 @@ public final class DockerVolumeStore implements VolumeStore {
           throw new RuntimeFailure.Rejected("another operation has changed volume " + name);
         }
         requireRemovable(name, containers);
+
         if (marker == null && containers.stream().anyMatch(Role.GUARD::includes)) {
           marker = new VolumeGuard(engine).markDeletion(name);
         }

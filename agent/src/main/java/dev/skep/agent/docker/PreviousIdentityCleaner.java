@@ -5,6 +5,7 @@ import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
 
 import com.github.dockerjava.api.model.Container;
+import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
@@ -28,10 +29,12 @@ final class PreviousIdentityCleaner {
 
   private final DockerEngine engine;
   private final Id node;
+  private final Optional<LogArchive> logs;
   private boolean done;
 
-  PreviousIdentityCleaner(DockerEngine engine, Id node) {
+  PreviousIdentityCleaner(DockerEngine engine, Id node, Optional<LogArchive> logs) {
     this.engine = engine;
+    this.logs = logs;
     this.node = node;
   }
 
@@ -92,6 +95,12 @@ final class PreviousIdentityCleaner {
               e));
     }
     try {
+      if (logs.isPresent()) {
+        engine
+            .find(docker -> docker.inspectContainerCmd(handle.name()))
+            .ifPresent(
+                found -> ContainerLogs.archiveStoppedTask(engine, found, _ -> "", logs.get()));
+      }
       engine.run(docker -> docker.removeContainerCmd(handle.name()), HTTP_NOT_FOUND);
       LOG.info(
           "removed container {}, which belonged to a previous node ID of this host; its volumes were kept",

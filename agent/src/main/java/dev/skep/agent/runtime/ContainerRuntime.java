@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Runs containers for one node. Implementations are thread-safe, and calls may block. */
@@ -315,6 +316,14 @@ public interface ContainerRuntime extends AutoCloseable {
   default Optional<LogStore> archivedLogs() {
     return Optional.empty();
   }
+
+  /**
+   * Archives the log of a stopped task container that another client is about to remove.
+   *
+   * @param container the ID of the container
+   * @param errors returns the error of a task, or an empty string
+   */
+  default void archiveLog(String container, Function<Id, String> errors) throws RuntimeFailure {}
 
   /** Removes the task's secret and config files, if there are any. */
   void removeFiles(ContainerHandle handle) throws RuntimeFailure;

@@ -13,6 +13,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -108,6 +111,31 @@ class DockerVolumeStoreTest {
     engine.stub("DELETE /v1.44/volumes/data", 204, "");
 
     removal.get();
+  }
+
+  @Test
+  void logOfAStoppedTaskIsArchivedBeforeItIsRemovedWithItsVolume() throws Exception {
+    engine
+        .stub(
+            "/containers/json",
+            200,
+            """
+            [{"Id": "old", "Names": ["/db.1.a"], "State": "exited", "Labels": {"%s": "n", "%s": "db.1.a"}}]
+            """
+                .formatted(Labels.NODE, Labels.TASK_NAME))
+        .stub("DELETE /v1.44/containers/old", 204, "")
+        .stub("DELETE /v1.44/volumes/data", 204, "");
+    Map<String, List<String>> earlierRequests = new HashMap<>();
+
+    try (DockerVolumeStore archiving =
+        new DockerVolumeStore(
+            engine.address(), id -> earlierRequests.put(id, engine.takePaths()))) {
+      archiving.remove("data");
+    }
+
+    assertThat(earlierRequests).containsOnlyKeys("old");
+    assertThat(earlierRequests.get("old")).noneMatch(path -> path.contains("/containers/old"));
+    assertThat(engine.takePaths()).anyMatch(path -> path.contains("/containers/old"));
   }
 
   /** The list is outdated if the disk is full, or if a prune has begun to remove the container. */

@@ -475,7 +475,8 @@ final class Daemon implements AutoCloseable {
       TransferServer server =
           TransferServer.listen(
               socket,
-              new DockerVolumeLocator(settings.engine()),
+              new DockerVolumeLocator(
+                  settings.engine(), container -> node.logArchiver().archiveLog(container)),
               ticket -> node.dataConnector().open(ticket),
               settings.diskLimit());
       resources.push(server);

@@ -16,6 +16,7 @@ import dev.skep.agent.history.HistoryRecorder;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.history.NodeReading;
 import dev.skep.agent.logs.LogArchive;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.agent.proxy.ProxyDataPlane;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.proxy.ProxyTraffic;
@@ -312,6 +313,20 @@ final class LocalAgent implements NodeAgent {
   @Override
   public Optional<LogArchive> logArchive() {
     return runtime.archivedLogs().filter(LogArchive.class::isInstance).map(LogArchive.class::cast);
+  }
+
+  @Override
+  public LogArchiver logArchiver() {
+    return container -> {
+      try {
+        runtime.archiveLog(
+            container,
+            task ->
+                Optional.ofNullable(agent.statuses().get(task)).map(Task.Status::error).orElse(""));
+      } catch (RuntimeFailure e) {
+        LOG.warn("cannot archive the log of container {}: {}", container, e.message());
+      }
+    };
   }
 
   @Override

@@ -24,7 +24,9 @@ import dev.skep.server.leader.image.ImageNode;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.leader.image.RemoteLayerStore;
 import dev.skep.server.leader.volume.NodeVolumes;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +52,10 @@ public record NodeEndpoints(
     Optional<LocalLayers> localLayers,
     HttpProxySettings httpProxy) {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
+
+  /** A node needs up to 17 seconds for all attempts to copy a log. */
+  private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(30);
+
   private static final int MAX_STATUS_BYTES = 64 * 1024;
   private static final Logger LOG = LoggerFactory.getLogger(NodeEndpoints.class);
 
@@ -75,6 +81,7 @@ public record NodeEndpoints(
         node ->
             new DockerVolumeStore(
                 engineUri(engines, node),
+                container -> archiveLog(daemons, node, container),
                 () -> imageSpace(daemons, node).filter(space -> space.maxBytes() == 0).isPresent(),
                 () -> proxyVariables(daemons, node)),
         localLayers,
@@ -112,6 +119,21 @@ public record NodeEndpoints(
     } catch (RuntimeFailure e) {
       LOG.warn("cannot get the free space of node {}: {}", node, e.getMessage());
       return Optional.empty();
+    }
+  }
+
+  /** Only the node's daemon can write to its archive. Version 0.2.0 rejects the request. */
+  private static void archiveLog(EngineAddressResolver daemons, Id node, String container) {
+    String path = "/skep/v1/node/logs/" + URLEncoder.encode(container, UTF_8);
+    try (DockerEngine daemon = DockerEngine.unversioned(engineUri(daemons, node))) {
+      daemon.send(
+          "POST",
+          path,
+          new ByteArrayInputStream("{}".getBytes(UTF_8)),
+          ARCHIVE_TIMEOUT,
+          MAX_STATUS_BYTES);
+    } catch (RuntimeFailure | UnreachableException e) {
+      LOG.warn("cannot archive the log of a container on node {}: {}", node, e.getMessage());
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.agent.logs.LogArchive;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -48,6 +49,11 @@ public final class ReadOperations {
     } catch (LifecycleException | StoreException e) {
       return Optional.empty();
     }
+  }
+
+  /** Returns what archives the logs of this node's stopped tasks. */
+  public LogArchiver logArchiver() {
+    return authorizer.node(Permission.NODE_ENGINE).logArchiver();
   }
 
   /** Returns the logs of this node, which include those of any container on its engine. */

@@ -3,8 +3,10 @@ package dev.skep.server.rest;
 import static dev.skep.server.rest.QueryParameters.Type.VALUE;
 import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
+import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.api.wire.rest.NodeLog;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.ops.ClusterReader;
@@ -34,7 +36,8 @@ final class LogRoutes {
         new Command(GET, "/services/{ref}/failures", LogRoutes::pastFailures),
         new Command(GET, "/node/logs", LogRoutes::list),
         new Command(DELETE, "/node/logs", LogRoutes::purge).withQuery(VALUE, "stack"),
-        new Stream(GET, "/node/logs/{container}", LogRoutes::read));
+        new Stream(GET, "/node/logs/{container}", LogRoutes::read),
+        new Command(POST, "/node/logs/{container}", LogRoutes::archive));
   }
 
   private static CompletionStage<?> pastFailures(RequestContext context) {
@@ -65,6 +68,17 @@ final class LogRoutes {
             .queryParam("stack")
             .orElseThrow(() -> ApiException.invalid("specify a stack, for example ?stack=shop")));
     return CompletableFuture.completedStage(new NodeLog.Page(List.of()));
+  }
+
+  private static CompletionStage<?> archive(RequestContext context) {
+    LogArchiver archiver = context.ops().reads().logArchiver();
+    String container = context.pathParam("container");
+    if (!LocalLogs.isContainerId(container)) {
+      throw ApiException.invalid("specify the ID of a container");
+    }
+    return CompletableFuture.runAsync(
+            () -> archiver.archiveLog(container), Thread::startVirtualThread)
+        .thenApply(_ -> new NodeLog.Page(List.of()));
   }
 
   private static void read(RequestContext context) {

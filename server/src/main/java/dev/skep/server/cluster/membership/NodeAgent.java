@@ -2,6 +2,7 @@ package dev.skep.server.cluster.membership;
 
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -67,6 +68,11 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
   /** Returns the logs of removed containers, or empty if the runtime archives none. */
   default Optional<LogArchive> logArchive() {
     return Optional.empty();
+  }
+
+  /** Returns what adds the log of a stopped task to the {@link #logArchive}. */
+  default LogArchiver logArchiver() {
+    return LogArchiver.NONE;
   }
 
   /** Returns the traffic of this node's proxy, or empty if it has none. */

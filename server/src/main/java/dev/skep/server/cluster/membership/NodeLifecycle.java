@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership;
 import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -136,6 +137,11 @@ public interface NodeLifecycle {
    *     cluster
    */
   Optional<LogArchive> logArchive();
+
+  /** Returns what adds the log of a stopped task to the {@link #logArchive}, if there is one. */
+  default LogArchiver logArchiver() {
+    return LogArchiver.NONE;
+  }
 
   /** Returns the traffic of this node's proxy, or empty if it has none. */
   Optional<ProxyTraffic> traffic();

@@ -98,11 +98,16 @@ public final class LocalLogs {
    * @throws UnreachableException if the engine is unavailable or its stream breaks
    */
   public boolean read(String container, LogQuery query, Consumer<Buffer> output) {
-    return CONTAINER_ID.matcher(container).matches()
+    return isContainerId(container)
         && (readArchive(container, query, output)
             || readEngine(container, query, output)
             // The container may have been archived and removed since the first attempt.
             || readArchive(container, query, output));
+  }
+
+  /** Returns whether a string has the format of a container's ID. */
+  public static boolean isContainerId(String text) {
+    return CONTAINER_ID.matcher(text).matches();
   }
 
   private boolean readEngine(String container, LogQuery query, Consumer<Buffer> output) {

@@ -47,6 +47,7 @@ class StandbyIT {
   private static final String WRITER =
       """
       trap exit TERM
+      echo "started on $NODE"
       while sleep 0.05; do
         read -r token </proc/sys/kernel/random/uuid
         echo "$NODE $token" >>/data/log && echo "$NODE $token" >>/shared/log
@@ -100,6 +101,10 @@ class StandbyIT {
         .containsAll(all.stream().filter(line -> line.startsWith(first.name())).toList());
     assertThat(successiveWriters())
         .containsExactly(first.name(), second.name(), first.name(), second.name());
+
+    // Each change of roles has removed a container along with its volume.
+    assertThat(skep(manager, "logs", "--grep=started on", SERVICE).orThrow().stdout().lines())
+        .hasSizeGreaterThanOrEqualTo(4);
 
     goBackTo(diverged, first);
     VolumePruneIT.prune(second);
@@ -170,6 +175,8 @@ class StandbyIT {
   private void assertRemovalLeavesNothing(String diverged) {
     Host manager = cluster.host(1);
     skep(manager, "volume", "rm", "--force", VOLUME).orThrow();
+    assertThat(skep(manager, "logs", "--grep=started on", SERVICE).orThrow().stdout().lines())
+        .hasSizeGreaterThanOrEqualTo(5);
     skep(manager, "stack", "rm", "notes").orThrow();
     cluster.await(
         "the volume to be removed", () -> skep(manager, "volume", "rm", diverged).succeeded());

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership.lifecycle;
 import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
+import dev.skep.agent.logs.LogArchiver;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
@@ -557,6 +558,16 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public Optional<LogArchive> logArchive() {
     return currentMember().agent().logArchive();
+  }
+
+  @Override
+  public LogArchiver logArchiver() {
+    try {
+      return currentMember().agent().logArchiver();
+    } catch (LifecycleException _) {
+      // The archive is part of the membership data.
+      return LogArchiver.NONE;
+    }
   }
 
   @Override
