@@ -3935,7 +3935,7 @@ components:
       name: name
       in: path
       required: true
-      description: The name of the volume.
+      description: The name of the volume, or `SERVICE[.SLOT]:PATH` for the one that a service mounts at a path.
       schema: { type: string }
     VolumeSize:
       name: size
@@ -4116,8 +4116,8 @@ components:
             profiles.
         relativeMounts:
           type: string
-          description: The value of `x-skep.relative_mounts` for all stacks, or empty. With `volume`, each
-            writable relative bind mount becomes a volume that is filled once.
+          description: The value of `x-skep.relative_mounts` for all stacks, or empty. The default and only
+            mode is `volume`.
         resolveImage:
           type: string
           description: 'When to resolve image tags to digests: `always` (the default if empty), `changed`

@@ -11,6 +11,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Affinity;
 import dev.skep.api.model.TaskSpec.Preference;
+import dev.skep.api.model.WritableFiles;
 import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.codec.ApiCodec;
@@ -66,7 +67,9 @@ final class ComposeFields {
         container.withSecrets(container.secrets().stream().filter(it -> !it.archive()).toList());
     ServiceSpec plain = spec.withTask(spec.task().withContainer(withoutArchives));
     service.addRecord("", "", ApiCodec.toTree(plain.withRoutes(List.of())));
-    container.secrets().stream().filter(FileReference::archive).forEach(service::addArchive);
+    container.secrets().stream()
+        .filter(FileReference::archive)
+        .forEach(file -> service.addArchive(container, file));
     spec.routes().forEach(service::addRoute);
     service.addPlacement(spec.task().placement());
     service.fields.remove("name");
@@ -120,11 +123,10 @@ final class ComposeFields {
   }
 
   /** Adds a project's files as the mount that the user wrote, instead of as a secret. */
-  private void addArchive(FileReference file) {
+  private void addArchive(ContainerSpec container, FileReference file) {
+    boolean isDeployed = file.fillsVolume().isEmpty() || WritableFiles.includes(container, file);
     put(
-        "volumes["
-            + file.target()
-            + (file.fillsVolume().isEmpty() ? "].content" : "].initial_content"),
+        "volumes[" + file.target() + (isDeployed ? "].content" : "].initial_content"),
         ComposeValues.digest(file.digest()));
   }
 

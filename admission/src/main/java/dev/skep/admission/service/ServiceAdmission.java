@@ -285,6 +285,7 @@ public final class ServiceAdmission {
         FieldDiff.changed(state, service, previous, null));
     tx.reportRemovals(Removals.ofUpdate(state, current, previous));
     PayloadRollout.warnAboutEarlierSecrets(state, tx);
+    ReplacedFiles.warn(tx, current, previous);
     PlacementAdmission.checkRollback(state, tx);
     if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);

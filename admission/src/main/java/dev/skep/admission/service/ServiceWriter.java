@@ -79,6 +79,7 @@ public final class ServiceWriter {
     ServiceRevision next = tx.createRevision(state, service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
+    ReplacedFiles.warn(tx, current, spec);
     AbandonedVolumes.ofUpdate(state, service.id(), current, spec)
         .forEach(
             message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));

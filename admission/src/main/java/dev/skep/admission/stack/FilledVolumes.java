@@ -2,10 +2,12 @@ package dev.skep.admission.stack;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.engine.Placeholder;
 import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.WritableFiles;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
@@ -15,8 +17,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Handles changes to the project files of volumes that have already been filled. Such a change has
- * no effect on a task, so it produces a warning instead of an update.
+ * Handles changes to the project directories of volumes that have already been filled. Such a
+ * change has no effect on a task, so it produces a warning instead of an update.
  */
 record FilledVolumes(ClusterState state, TransactionBuilder tx) {
   /**
@@ -24,8 +26,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
    */
   List<ServiceSpec> keepContent(List<ServiceSpec> specs) {
     specs.stream()
-        .flatMap(ServiceSpec::files)
-        .filter(this::isFilled)
+        .flatMap(this::filledDirectories)
         .flatMap(file -> describeChange(file).stream())
         .distinct()
         .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.NO_EFFECT, message, false)));
@@ -37,7 +38,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
     }
     return specs.stream()
         .map(spec ->
-            spec.files().anyMatch(this::isFilled)
+            filledDirectories(spec).findAny().isPresent()
                 ? spec.mapFiles(file -> withLiveVersion(spec.name(), file))
                 : spec)
         .toList();
@@ -57,7 +58,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
                 .filter(file -> file.archive() && hides(file, volume, live))
                 .map(file ->
                     "service %s would get a separate copy of the project's files at %s; to keep its data, undo the change to the stack's mounts of that directory. Otherwise the data is lost to the service, and remains in volume %s"
-                        .formatted(next.name(), file.target(), volume.fillsVolume())));
+                        .formatted(next.name(), file.target(), volumeOf(volume))));
   }
 
   private static boolean hides(FileReference file, FileReference volume, ServiceSpec live) {
@@ -72,9 +73,24 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
         && live.files().noneMatch(other -> other.target().equals(file.target()));
   }
 
+  private Stream<FileReference> filledDirectories(ServiceSpec spec) {
+    return spec.files()
+        .filter(file -> isFilled(file) && !WritableFiles.includes(spec.task().container(), file));
+  }
+
+  /**
+   * The volume of a global service has no binding, but a node reports it only once it is filled.
+   */
   private boolean isFilled(FileReference file) {
-    return !file.fillsVolume().isEmpty()
-        && state.volumeByName(file.fillsVolume()).filter(Volume::isEstablished).isPresent();
+    String name = volumeOf(file);
+    return !name.isEmpty()
+        && (state.volumeByName(name).filter(Volume::isEstablished).isPresent()
+            || state.nodes().anyMatch(node -> node.description().hasLocalVolume(name)));
+  }
+
+  /** Returns the volume that a secret fills, or that of the first slot if each has its own. */
+  private static String volumeOf(FileReference file) {
+    return Placeholder.replaceAll(file.fillsVolume(), "1");
   }
 
   private Optional<String> describeChange(FileReference file) {
@@ -89,8 +105,8 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
 
   private FileReference withLiveVersion(String service, FileReference file) {
     return state.serviceByName(service).flatMap(live -> state.spec(live.id())).stream()
-        .flatMap(ServiceSpec::files)
-        .filter(live -> isFilled(live) && live.fillsVolume().equals(file.fillsVolume()))
+        .flatMap(this::filledDirectories)
+        .filter(live -> live.fillsVolume().equals(file.fillsVolume()))
         .filter(live -> live.name().equals(file.name()) && live.target().equals(file.target()))
         .findFirst()
         .orElse(file);

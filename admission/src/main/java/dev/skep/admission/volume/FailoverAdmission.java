@@ -83,7 +83,7 @@ public final class FailoverAdmission {
     @Nullable Volume volume = state.volumeByName(name).orElse(null);
     if (volume == null || volume.node() == null) {
       throw VolumeLookup.holders(state, name).isEmpty()
-          ? VolumeLookup.notFound(name)
+          ? VolumeLookup.notFound(state, name)
           : Rejection.failedPrecondition(
               "volume %s is not bound to a node, so it has no standby copy".formatted(name));
     }

@@ -295,7 +295,7 @@ public final class MoveAdmission {
     @Nullable Id bound = volume.node();
     Node source =
         bound == null
-            ? onlyHolder(volume, holders)
+            ? onlyHolder(state, volume, holders)
             : state
                 .node(bound)
                 .orElseThrow(() -> VolumeLookup.unreachable(state, name, volume.hostname()));
@@ -318,9 +318,9 @@ public final class MoveAdmission {
     return source;
   }
 
-  private static Node onlyHolder(Volume volume, List<Node> holders) {
+  private static Node onlyHolder(ClusterState state, Volume volume, List<Node> holders) {
     if (holders.isEmpty()) {
-      throw VolumeLookup.notFound(volume.name());
+      throw VolumeLookup.notFound(state, volume.name());
     }
     if (holders.size() > 1) {
       throw Rejection.failedPrecondition(

@@ -36,7 +36,7 @@ public final class SwitchoverAdmission {
       ClusterState state, Request request, String name, boolean ignoreBudget) {
     Optional<Volume> stored = state.volumeByName(name);
     if (stored.isEmpty() && VolumeLookup.holders(state, name).isEmpty()) {
-      throw VolumeLookup.notFound(name);
+      throw VolumeLookup.notFound(state, name);
     }
     Volume volume =
         stored.filter(it -> Switchovers.appliesTo(state, it)).orElseThrow(() -> noStandby(name));

@@ -60,7 +60,7 @@ public final class VolumeAdmission {
     if (lost.isEmpty()) {
       holders.forEach(node -> requireLost(state, node, name));
       if (state.volumeByName(name).isEmpty()) {
-        throw VolumeLookup.notFound(name);
+        throw VolumeLookup.notFound(state, name);
       }
     }
     Volume released = volume.released(lost.stream().map(Node::id).toList());
@@ -117,7 +117,7 @@ public final class VolumeAdmission {
       nodes = Stream.concat(standbyNodes(state, name), nodes.stream()).distinct().toList();
     }
     if (nodes.isEmpty()) {
-      throw VolumeLookup.notFound(name);
+      throw VolumeLookup.notFound(state, name);
     }
     for (Node selected : nodes) {
       if (VolumeLookup.isDown(selected)) {

@@ -152,8 +152,10 @@ public final class VolumeLookup {
   }
 
   /** Returns the rejection for a volume that no node has. */
-  public static RejectedException notFound(String name) {
-    return Rejection.notFound("volume " + name + " not found on any node");
+  public static RejectedException notFound(ClusterState state, String name) {
+    return new RejectedException(
+        new Rejection.NotFound(
+            "volume " + name + " not found on any node", VolumeReference.suggestion(state, name)));
   }
 
   /** Returns the rejection for a volume whose node is down or has left the cluster. */

@@ -54,7 +54,8 @@ public final class VolumeRestoreAdmission {
     if (covering.size() != 1) {
       throw Rejection.failedPrecondition(
           (covering.isEmpty() ? "no backup covers volume " : "several backups cover volume ")
-              + volume,
+              + volume
+              + VolumeReference.suggestion(state, volume),
           "Check the volume's name, or choose a backup from 'skep backup ls' with --backup.");
     }
     return covering.getFirst();

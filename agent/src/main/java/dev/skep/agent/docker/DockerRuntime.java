@@ -17,6 +17,7 @@ import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.docker.host.BootEpoch;
 import dev.skep.agent.docker.host.DiskWriteProbe;
 import dev.skep.agent.docker.host.HostInfo;
+import dev.skep.agent.files.PlaceholderExpander;
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.logs.LogArchive;
@@ -429,10 +430,15 @@ public final class DockerRuntime implements ContainerRuntime {
     validator.validate(task, host(), this::version);
     engineSettings().checkVolumes(task, host());
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
-    filler.fill(task.spec().container(), payloads, engineSettings().idsOf(task));
+    ContainerSpec filled =
+        filler.fill(
+            task.spec().container(),
+            new PlaceholderExpander(task, host()),
+            payloads,
+            engineSettings().idsOf(task));
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
     int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.count() : 1;
-    AssignedTask limited = logLimit.apply(task);
+    AssignedTask limited = logLimit.apply(task.withContainer(filled));
     ObservedContainer created =
         createContainer(task, request(limited, written, endpoints).command(initialCount));
     if (created instanceof ObservedContainer.Created && logLimit.isMissingFrom(limited)) {
@@ -440,7 +446,8 @@ public final class DockerRuntime implements ContainerRuntime {
       created =
           createContainer(
               task,
-              request(DefaultLogLimit.withLimit(task), written, endpoints).command(initialCount));
+              request(DefaultLogLimit.withLimit(task.withContainer(filled)), written, endpoints)
+                  .command(initialCount));
     }
     for (Endpoint endpoint : endpoints.all().stream().skip(initialCount).toList()) {
       connect(task, endpoint.name(), new ContainerNetwork().withIpamConfig(endpoint.ipam()));

@@ -3,6 +3,7 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.docker.VolumeListing.Entry;
+import dev.skep.agent.files.PlaceholderExpander;
 import dev.skep.agent.files.VolumeFill;
 import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -14,28 +15,32 @@ import dev.skep.api.value.FileArchive;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * Creates the volumes of writable relative mounts, and fills them with the project's files.
  *
- * <p>It fills only a volume that it has created, and so never the result of a move, failover, or
- * restore. Until then the node does not report the volume, so it is not stamped, moved, or backed
- * up.
+ * <p>For a directory, it fills only a volume that it has created, and so never the result of a
+ * move, failover, or restore. Until then the node does not report the volume, so it is not stamped,
+ * moved, or backed up.
  */
 final class VolumeFiller {
   /** The label of the volumes that this class creates. Its value is the volume's original name. */
   private static final String LABEL = "dev.skep.volume-fill";
 
   private final DockerEngine engine;
+  private final FileVolumes writableFiles;
 
   VolumeFiller(DockerEngine engine) {
     this.engine = engine;
+    this.writableFiles = new FileVolumes(engine);
   }
 
   /** Returns whether a container has the initial content for the volume of one of its mounts. */
@@ -73,13 +78,28 @@ final class VolumeFiller {
    * Creates and fills the volumes of a container that is about to be created.
    *
    * @param payloads the content of the container's secrets, by digest
+   * @return the container with the mounts that the engine needs for its writable files
    */
-  void fill(ContainerSpec container, Map<String, Bytes> payloads, IdMapping ids)
+  ContainerSpec fill(
+      ContainerSpec container,
+      PlaceholderExpander expander,
+      Map<String, Bytes> payloads,
+      IdMapping ids)
       throws RuntimeFailure {
+    List<Mount> mounts = new ArrayList<>(container.mounts());
     for (FileReference file : container.secrets()) {
       if (!file.fillsVolume().isEmpty()) {
+        Bytes content = payloads.getOrDefault(file.digest(), Bytes.EMPTY);
         try {
-          fill(container, file, payloads.getOrDefault(file.digest(), Bytes.EMPTY), ids);
+          int index = indexOfFile(container, file, content);
+          if (index < 0) {
+            fill(container, file, content, ids);
+          } else {
+            FileArchive archive = FileArchive.decode(content).map(ownerRule(container, file));
+            Mount mount = expander.expand(container).mounts().get(index);
+            mounts.remove(container.mounts().get(index));
+            mounts.addAll(writableFiles.deploy(mount, archive.entries().getFirst(), ids));
+          }
         } catch (IOException e) {
           // The message of a file system error has a file name, which is part of the secret.
           String reason =
@@ -92,6 +112,28 @@ final class VolumeFiller {
         }
       }
     }
+    return container.withMounts(mounts);
+  }
+
+  /**
+   * Returns the index of the mount of a single file, or -1 for a directory. The content decides,
+   * because an older Docker CLI drops the mount's subpath when it updates a service.
+   */
+  private static int indexOfFile(ContainerSpec container, FileReference file, Bytes content)
+      throws IOException {
+    if (content.length() == 0
+        || FileArchive.decode(content).entries().getFirst().content() == null) {
+      return -1;
+    }
+    return IntStream.range(0, container.mounts().size())
+        .filter(index -> {
+          Mount mount = container.mounts().get(index);
+          return fills(container, mount)
+              && mount.source().equals(file.fillsVolume())
+              && mount.target().equals(file.target());
+        })
+        .findFirst()
+        .orElse(-1);
   }
 
   /** Synchronized because the tasks that share a volume start at the same time. */

@@ -297,7 +297,7 @@ public record ContainerSpec(
    *     extracts and mounts at the target. The archive determines the owners and modes.
    * @param fillsVolume the name of a mounted volume that the node fills with the archive when it
    *     creates the volume, or empty to mount the content. A {@code uid} other than 0 then owns all
-   *     files.
+   *     files. See {@link WritableFiles} for an archive of one file.
    */
   @Withers
   public record FileReference(

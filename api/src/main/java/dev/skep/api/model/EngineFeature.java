@@ -31,7 +31,9 @@ public enum EngineFeature {
   private boolean isUsedBy(ContainerSpec container) {
     return switch (this) {
       case VOLUME_SUBPATH ->
-          container.mounts().stream().anyMatch(mount -> !mount.subpath().isEmpty());
+          container.mounts().stream()
+              .anyMatch(
+                  mount -> !mount.subpath().isEmpty() && !WritableFiles.includes(container, mount));
       case ANNOTATIONS -> !container.engine().annotations().isEmpty();
     };
   }

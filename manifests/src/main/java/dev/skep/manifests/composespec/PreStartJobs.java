@@ -173,11 +173,11 @@ public record PreStartJobs(Mapping file, Problems problems) {
         !deploy.at("mode").text().startsWith("global")
             && List.of("", "0", "1").contains(deploy.at("replicas").text());
     if (mount.text("type").equals("bind")) {
-      // A writable relative path becomes a pinned volume, or is rejected.
-      return singleTask
-          && (mount.text("source").startsWith(".")
-              || deploy.at("placement").at("constraints").isPresent()
-              || service.at("x-skep").at("placement").at("require").isPresent());
+      // ProjectMounts reports a relative path that the tasks cannot share.
+      return mount.text("source").startsWith(".")
+          || (singleTask
+              && (deploy.at("placement").at("constraints").isPresent()
+                  || service.at("x-skep").at("placement").at("require").isPresent()));
     }
     // The job and a single task are both placed on the node to which a local volume is pinned.
     boolean pinned = singleTask && !volume.at("x-skep").at("pin").text().equals("false");

@@ -37,8 +37,9 @@ import java.util.zip.CRC32;
  * Replaces the bind mounts of relative paths, which do not exist on the nodes, with secrets. Each
  * source becomes one secret of the stack that contains a {@link FileArchive}.
  *
- * <p>With {@code relative_mounts: volume}, a directory that any service writes to also becomes a
- * volume. Each of its mounts then refers to the volume, and the secret is the initial content.
+ * <p>A source that any service writes to also becomes a volume. Each of its mounts then refers to
+ * the volume, and the secret is the initial content of a directory, or the version of a {@linkplain
+ * dev.skep.api.model.WritableFiles single file}.
  */
 public final class ProjectMounts {
   /** Maximum number of different sources in a stack. This limits the cost of compressing them. */
@@ -60,7 +61,7 @@ public final class ProjectMounts {
   private final InlineFiles files;
   private final Problems problems;
   private final LinkedHashMap<String, Entry> secrets;
-  private final LinkedHashMap<String, Entry> volumes;
+  private final ProjectVolumes volumes;
 
   /**
    * The {@code user} values of the services that write to each source, for writable sources only.
@@ -69,6 +70,12 @@ public final class ProjectMounts {
 
   /** The settings that determine the users of all containers that mount each source. */
   private final Map<String, Set<List<String>>> identities = new HashMap<>();
+
+  /** The sources that a service mounts which is not global. */
+  private final Set<String> pinned = new HashSet<>();
+
+  /** The writable sources that have been read and are single files. */
+  private final Set<String> singleFiles = new HashSet<>();
 
   /** The key of each source's secret, or empty if the source cannot be read. */
   private final Map<String, Optional<String>> keys = new TreeMap<>();
@@ -87,7 +94,7 @@ public final class ProjectMounts {
     this.files = files;
     this.problems = problems;
     secrets = new LinkedHashMap<>(file.mappingOrEmpty(SECRETS).entries());
-    volumes = new LinkedHashMap<>(file.mappingOrEmpty(VOLUMES).entries());
+    volumes = new ProjectVolumes(file.mappingOrEmpty(VOLUMES), stack);
     for (Tree service : file.at(SERVICES).fields().values()) {
       List<String> identity =
           Stream.of("image", "build", "user").map(key -> Fingerprint.of(service.at(key))).toList();
@@ -95,6 +102,9 @@ public final class ProjectMounts {
           service.at(VOLUMES).items().stream().filter(ProjectMounts::isRelative).toList()) {
         String source = mount.at(SOURCE).text();
         identities.computeIfAbsent(source, _ -> new HashSet<>()).add(identity);
+        if (!ProjectVolumes.isGlobal(service)) {
+          pinned.add(source);
+        }
         if (isWritable(mount)) {
           writers.computeIfAbsent(source, _ -> new HashSet<>()).add(service.at("user").text());
         }
@@ -181,22 +191,18 @@ public final class ProjectMounts {
         ? expanded
         : expanded
             .with(SECRETS, new Mapping(file.positionOf(SECRETS), mounts.secrets))
-            .with(VOLUMES, new Mapping(file.positionOf(VOLUMES), mounts.volumes));
+            .with(VOLUMES, mounts.volumes.toMapping(file.positionOf(VOLUMES)));
   }
 
   private Mapping withoutMode() {
     Mapping extension = file.mappingOrEmpty(EXTENSION);
     if (extension.get(MODE).isEmpty()) {
       return file;
-    } else if (!createsVolumes()) {
+    } else if (!extension.text(MODE).equals(VOLUME)) {
       problems.error(extension.positionOf(MODE), "'" + MODE + "' must be volume");
     }
     Mapping rest = extension.without(MODE);
     return rest.isPresent() ? file.with(EXTENSION, rest) : file.without(EXTENSION);
-  }
-
-  private boolean createsVolumes() {
-    return file.at(EXTENSION).at(MODE).text().equals(VOLUME);
   }
 
   /**
@@ -218,8 +224,8 @@ public final class ProjectMounts {
                 problems.warning(
                     mount.position(),
                     ("%s is based on your $%s, but is not sent with the stack, so a task cannot start"
-                            + " on a node that does not have this path; use a relative path with"
-                            + " ':ro', or a named volume")
+                            + " on a node that does not have this path; use a relative path, or a"
+                            + " named volume")
                         .formatted(source, name)));
       }
     }
@@ -270,7 +276,10 @@ public final class ProjectMounts {
             .ifPresent(key -> {
               references.add(secretReference(key, mount));
               if (writers.containsKey(source)) {
-                others.add(volumeMount(mount));
+                others.add(
+                    singleFiles.contains(source)
+                        ? fileMount(service, mount)
+                        : directoryMount(service, mount));
               }
             });
         total += memory.getOrDefault(source, 0L);
@@ -302,14 +311,40 @@ public final class ProjectMounts {
         : reference;
   }
 
+  private Mapping directoryMount(Mapping service, Mapping bind) {
+    if (ProjectVolumes.isGlobal(service) && pinned.contains(bind.text(SOURCE))) {
+      problems.error(
+          bind.position(),
+          writtenSource(bind)
+              + " becomes a volume on one node, which global replicas cannot share with the other services; add ':ro' to all of its mounts if they only read it, or use a network volume");
+    }
+    String key = volumes.declare(keyOf("", bind.text(SOURCE)), bind.position());
+    return volumeMount(bind, key, Mapping.empty(bind.position()));
+  }
+
+  private Mapping fileMount(Mapping service, Mapping bind) {
+    Position at = bind.position();
+    String key = keyOf("", bind.text(SOURCE));
+    if (volumes.splitsFile(key, service)) {
+      problems.warning(
+          at,
+          writtenSource(bind)
+              + " is writable, so each replica keeps its own copy, and does not see the writes of the others; add ':ro' to all of its mounts if they only read it");
+    }
+    return volumeMount(
+        bind,
+        volumes.ofFile(key, service, at),
+        Mapping.empty(at).with("subpath", Scalar.text(at, key)));
+  }
+
   /** Like the bind mount that it replaces, the volume hides the image's files. */
-  private Mapping volumeMount(Mapping bind) {
+  private static Mapping volumeMount(Mapping bind, String key, Mapping options) {
     Position at = bind.position();
     return bind.without("bind")
         .with("type", Scalar.text(at, VOLUME))
-        .with(SOURCE, Scalar.text(at, keyOf("", bind.text(SOURCE))))
+        .with(SOURCE, Scalar.text(at, key))
         .with(TARGET, Scalar.text(at, targetOf(bind)))
-        .with(VOLUME, Mapping.empty(at).with("nocopy", Scalar.bool(at, true)));
+        .with(VOLUME, options.with("nocopy", Scalar.bool(at, true)));
   }
 
   /**
@@ -336,7 +371,7 @@ public final class ProjectMounts {
           .ifPresent(inner ->
               problems.error(
                   mount.position(),
-                  "%1$s contains %2$s, which is mounted separately, so the two would not share changes; mount %1$s in both places, or move %2$s out of it"
+                  "%1$s contains %2$s, which is mounted separately, so the two would not share changes; add ':ro' to all of their mounts if the containers only read them, mount %1$s in both places, or move %2$s out of it"
                       .formatted(outer, inner)));
     }
   }
@@ -389,37 +424,9 @@ public final class ProjectMounts {
       problems.error(
           mount.position(), "duplicate mount target '" + target + "'; remove one of the mounts");
     } else {
-      return !writers.containsKey(mount.text(SOURCE)) || canBeVolume(service, mount);
+      return true;
     }
     return false;
-  }
-
-  private boolean canBeVolume(Mapping service, Mapping mount) {
-    String source = writtenSource(mount);
-    boolean isFile = files.isFile(pathOf(mount.text(SOURCE)));
-    if (isFile || !createsVolumes()) {
-      if (isWritable(mount)) {
-        problems.error(
-            mount.position(),
-            isFile
-                ? "%1$s is a writable file, but only a directory can become a volume; write '- %1$s:%2$s:ro', or mount a directory that contains it"
-                    .formatted(source, mount.text(TARGET))
-                : "%s is writable, but the project is not on the nodes; add ':ro', or store it in a volume with --relative-mounts volume or a top-level 'x-skep: {relative_mounts: volume}'"
-                    .formatted(source));
-      }
-      return false;
-    }
-    Tree deploy = service.at("deploy");
-    if (deploy.at("mode").text().startsWith("global")
-        || !Set.of("", "0", "1").contains(deploy.at("replicas").text())
-        || service.at(EXTENSION).at("autoscale").isPresent()) {
-      problems.error(
-          mount.position(),
-          source
-              + " becomes a volume on one node, which replicas cannot share; use one replica, or a network volume");
-      return false;
-    }
-    return true;
   }
 
   /** Returns the paths of a service's mounts, except for secrets, which are checked later. */
@@ -462,7 +469,7 @@ public final class ProjectMounts {
         throw new IOException("the name of its secret, '" + key + "', is in use; rename the path");
       }
       Bytes archive =
-          (writers.containsKey(source) ? addVolume(mount) : readOnlyArchive(source)).encode();
+          writers.containsKey(source) ? addVolume(mount) : readOnlyArchive(source).encode();
       Scalar content = Scalar.text(at, "(archive of " + source + ")");
       files.put(
           content.text(), new InlineFiles.InlineContent("file", content, Optional.of(archive)));
@@ -489,36 +496,42 @@ public final class ProjectMounts {
     return archive;
   }
 
-  /** Declares the volume of a source, and returns its initial content. */
-  private FileArchive addVolume(Mapping mount) throws IOException {
+  /** Declares the volume of a source, and returns its encoded content. */
+  private Bytes addVolume(Mapping mount) throws IOException {
     String source = mount.text(SOURCE);
-    FileArchive archive;
+    String key = keyOf("", source);
+    volumes.reserve(key);
     try {
-      archive = archive(source);
+      FileArchive archive = archive(source);
+      if (archive.entries().getFirst().content() == null) {
+        return withMountPoints(source, archive);
+      }
+      singleFiles.add(source);
+      return archive.encode();
     } catch (NoSuchFileException e) {
-      if (mount.at("bind").at("create_host_path").text().equals("false")) {
+      if (mount.at("bind").at("create_host_path").text().equals("false")
+          && !volumes.isExternal(key)) {
         throw e;
       }
-      archive = new FileArchive();
-      archive.addDirectories("");
+    } catch (IOException e) {
+      if (files.isFile(pathOf(source))) {
+        throw new IOException(
+            e.getMessage() + ". To bring its data, mount a directory that contains it", e);
+      } else if (!volumes.isExternal(key)) {
+        throw new IOException(e.getMessage() + ". " + volumes.describeCopy(key, pathOf(source)), e);
+      }
     }
-    // The engine cannot create the mount point of a nested volume in a read-only mount.
+    return withMountPoints(source, new FileArchive());
+  }
+
+  /** The engine cannot create the mount point of a nested volume in a read-only mount. */
+  private Bytes withMountPoints(String source, FileArchive directory) throws IOException {
+    directory.addDirectories("");
     for (String path :
         writers.keySet().stream().flatMap(inner -> subpath(source, inner).stream()).toList()) {
-      archive.addDirectories(path);
+      directory.addDirectories(path);
     }
-    String key = keyOf("", source);
-    // The file can select another volume, such as the copy that a failover has left behind.
-    if (file.mappingOrEmpty(VOLUMES).get(key).isPresent()) {
-      if (!Set.of("name", "external").containsAll(file.at(VOLUMES).at(key).fields().keySet())) {
-        throw new IOException("its volume, '" + key + "', can only set 'name' and 'external'");
-      }
-    } else if (volumes.putIfAbsent(
-            key, new Entry(mount.position(), Mapping.empty(mount.position())))
-        != null) {
-      throw new IOException("the name of its volume, '" + key + "', is in use; rename the path");
-    }
-    return archive;
+    return directory.encode();
   }
 
   /**

@@ -10,6 +10,8 @@ import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.EngineFeature;
+import dev.skep.api.model.WritableFiles;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.manifests.ManifestReader;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,7 +45,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ProjectMountsTest {
   private static final String CONF = "./conf:/c:ro";
-  private static final String VOLUMES = "x-skep: {relative_mounts: volume}\n";
 
   @TempDir private Path root;
   private Path project;
@@ -197,10 +199,6 @@ class ProjectMountsTest {
       quoteCharacter = '`',
       textBlock =
           """
-          ./conf:/c                                   | add ':ro', or store it in a volume with --relative-mounts volume
-          ./db/pg:/d:rw, ./db/pg:/e:ro                | 'x-skep: {relative_mounts: volume}'
-          ./conf/app.conf:/a                          | write '- ./conf/app.conf:/a:ro', or mount a directory
-          {type: bind, source: conf, target: /c}      | ./conf is writable
           ./none:/n:ro                                | /none does not exist
           ./conf:conf:ro                              | must be an absolute path
           './conf:/{{.Task.Slot}}:ro'                 | cannot have placeholders
@@ -305,7 +303,7 @@ class ProjectMountsTest {
           a: {image: a, user: "7:8", volumes: ["./conf:/c/", "./none:/n"], pre_start: [{command: x}]}
           b: {image: b, volumes: ["./conf/:/c:ro"]}
         """;
-    ReadResult result = read(VOLUMES + text);
+    ReadResult result = read(text);
 
     DesiredStack stack = stack(result);
     assertThat(result.problems()).isEmpty();
@@ -331,6 +329,8 @@ class ProjectMountsTest {
                 sources(text), inputs, inputs, options().withRelativeMounts("volume")));
     assertThat(withOption.services()).isEqualTo(stack.services());
     assertThat(stack(read(withOption.manifest()))).isEqualTo(withOption);
+    assertThat(stack(read("x-skep: {relative_mounts: volume}\n" + text)).services())
+        .isEqualTo(stack.services());
   }
 
   @ParameterizedTest
@@ -346,14 +346,16 @@ class ProjectMountsTest {
           ./conf:/c, ./conf/a/b:/c/a/b  | volumes: [./conf/a/b:/s]                      |
           .:/c:ro, ./conf:/c/conf       | volumes: [../conf2:/s]                        |
           ./a/b:/c, ./a-b:/d            | volumes: [./a/bc:/s]                          |
-          ./conf:/c                     | volumes: [./conf:/c:ro], scale: 2             | replicas cannot share
+          ./conf:/c                     | volumes: [./conf:/c:ro], scale: 2             |
           ./conf:/c                     | volumes: [./conf:/c], deploy: {mode: global}  | replicas cannot share
-          ./conf/app.conf:/c            | volumes: []                                   | only a directory can become a volume
+          ./a:/c                        | volumes: [./conf:/c], deploy: {mode: global}  |
+          ./conf/app.conf:/c            | volumes: [./conf/app.conf:/c], deploy: {mode: global} |
+          ./conf:/c:ro, ./conf/app.conf:/c/app.conf | volumes: []                       |
+          ./conf:/c, ./conf/app.conf:/c/app.conf    | volumes: []                       |
           {type: bind, source: none, target: /n, bind: {create_host_path: false}} | volumes: [] | does not exist
           """)
   void volumesKeepTheMeaningOfTheMountsOrAreRejected(String mounts, String other, String error) {
-    List<String> errors =
-        errors(read(VOLUMES + service(mounts) + "  b: {image: b, " + other + "}"));
+    List<String> errors = errors(read(service(mounts) + "  b: {image: b, " + other + "}"));
 
     assertThat(errors).hasSize(error == null ? 0 : 1).allMatch(it -> it.contains(error));
   }
@@ -373,14 +375,14 @@ class ProjectMountsTest {
   void rejectsWritableFilesThatALinkShares(String mounts, int count) throws IOException {
     Files.createSymbolicLink(project.resolve("link"), Path.of("conf"));
 
-    assertThat(errors(read(VOLUMES + service(mounts))))
+    assertThat(errors(read(service(mounts))))
         .hasSize(count)
-        .allMatch(error -> error.startsWith("5:") && error.contains("through a symbolic link"));
+        .allMatch(error -> error.startsWith("4:") && error.contains("through a symbolic link"));
   }
 
   @Test
   void fileCanSelectAnotherVolumeForADirectory() {
-    String text = VOLUMES + service("./conf:/c") + "volumes: {conf-fa422b84: {%s}}";
+    String text = service("./conf:/c") + "volumes: {conf-fa422b84: {%s}}";
 
     for (String settings : List.of("name: older", "name: older, external: true")) {
       assertThat(
@@ -397,6 +399,52 @@ class ProjectMountsTest {
         .singleElement()
         .asString()
         .contains("can only set");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          deploy: {replicas: 1}                           | -{{.Task.Slot}} | 0
+          deploy: {replicas: 3}                           | -{{.Task.Slot}} | 1
+          deploy: {mode: global}                          | -global         | 1
+          deploy: {mode: replicated-job}                  | -1              | 0
+          """)
+  void writableFileHasAVolumeForEachSlot(String settings, String suffix, int warnings) {
+    String text = service("./conf/app.conf:/app.conf") + "    " + settings;
+    ReadResult result = read(text);
+
+    ContainerSpec container = stack(result).services().getFirst().task().container();
+    ContainerSpec.Mount mount = container.mounts().getFirst();
+    assertThat(mount.source()).matches("s_conf-app-conf-[0-9a-f]{8}" + Pattern.quote(suffix));
+    assertThat(WritableFiles.includes(container, mount)).isTrue();
+    assertThat(EngineFeature.usedBy(container)).isEmpty();
+    assertThat(warnings(result)).hasSize(warnings).allMatch(it -> it.contains("its own copy"));
+    Inputs inputs = result.inputs();
+    assertThat(stack(ManifestReader.read(sources(text), inputs, inputs, options())))
+        .isEqualTo(stack(result));
+  }
+
+  @Test
+  void directoryThatCannotBeSentNeedsAnExternalVolume() throws IOException {
+    Files.write(project.resolve("conf/table"), new byte[FileArchive.MAX_BYTES + 1]);
+    String text = service("./conf:/c");
+    assertError(
+        "./conf:/c", "larger than 4 MiB", project + "/conf,dst=/from,ro\" -v s_conf-fa422b84:/to");
+    assertError("./conf/table:/c", "larger than 4 MiB", "mount a directory that contains it");
+
+    String advice = errors(read(text)).getFirst();
+    String fixed = text + "volumes:\n  " + advice.substring(advice.lastIndexOf("conf-fa422b84: {"));
+    ReadResult result = read(fixed);
+
+    assertThat(result.problems()).isEmpty();
+    assertThat(stack(result).services().getFirst().task().container().mounts())
+        .extracting(ContainerSpec.Mount::source)
+        .containsExactly("s_conf-fa422b84");
+    Inputs inputs = result.inputs();
+    assertThat(stack(ManifestReader.read(sources(fixed), inputs, inputs, options())))
+        .isEqualTo(stack(result));
   }
 
   @Test

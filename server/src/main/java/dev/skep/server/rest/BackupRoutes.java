@@ -36,7 +36,7 @@ final class BackupRoutes {
             DELETE,
             "/volumes/{name}/restore",
             context ->
-                context.ops().backups().cancelRestore(context.name()).thenApply(_ -> Map.of())));
+                context.ops().backups().cancelRestore(context.volume()).thenApply(_ -> Map.of())));
   }
 
   private static BackupView view(ClusterState state, RequestContext context) {
@@ -77,13 +77,17 @@ final class BackupRoutes {
     String node = context.ops().swarm().resolveSelf(body.node());
     VolumeRestoreRequest request =
         new VolumeRestoreRequest(
-            body.backup(), body.snapshot(), body.source(), node, body.force() || context.force());
+            body.backup(),
+            body.snapshot(),
+            context.ops().volumes().resolve(body.source()),
+            node,
+            body.force() || context.force());
     return withoutIdleTimeout(
         context,
         context
             .ops()
             .backups()
-            .restore(context.name(), request, context.routing().response()::closed));
+            .restore(context.volume(), request, context.routing().response()::closed));
   }
 
   /**

@@ -143,8 +143,10 @@ final class EventViews {
       case "ingress" -> entry -> entry.event().kind() == Kind.INGRESS;
       case "certificate" -> within(WatchTargets.resolve(state, "certificate/" + ref));
       // An unbound volume is not stored.
-      case "volume" ->
-          entry -> entry.event().kind() == Kind.VOLUME && entry.event().name().equals(ref);
+      case "volume" -> {
+        String name = context.ops().volumes().resolve(ref);
+        yield entry -> entry.event().kind() == Kind.VOLUME && entry.event().name().equals(name);
+      }
       case "set" -> of(idByName(state, Kind.SET, ref));
       default -> of(ObjectLookup.named(state, storedKind(kind), Resource.class, ref).id());
     };

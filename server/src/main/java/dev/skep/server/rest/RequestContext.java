@@ -64,6 +64,11 @@ record RequestContext(
     return pathParam("name");
   }
 
+  /** Returns the name of the volume in the request path, which can have a service and a mount. */
+  String volume() {
+    return ops.volumes().resolve(name());
+  }
+
   /** Returns the value of a path parameter. */
   String pathParam(String name) {
     return routing.pathParam(name);

@@ -29,30 +29,32 @@ final class VolumeRoutes {
             "/volumes/{name}",
             context ->
                 volumes(context)
-                    .inspect(context.name(), context.isSet("fresh"), context.isSet("size"))),
+                    .inspect(context.volume(), context.isSet("fresh"), context.isSet("size"))),
         new Command(DELETE, "/volumes/{name}", VolumeRoutes::remove)
             .withQuery(FLAG, "all")
             .withQuery(VALUE, "node"),
         new Command(
             GET,
             "/volumes/{name}/move",
-            context -> volumes(context).moveStatus(context.name(), context.isSet("local"))),
+            context -> volumes(context).moveStatus(context.volume(), context.isSet("local"))),
         new Command(POST, "/volumes/{name}/move", MAX_BODY_BYTES, VolumeRoutes::move),
         new Command(
-            DELETE, "/volumes/{name}/move", context -> volumes(context).cancelMove(context.name())),
+            DELETE,
+            "/volumes/{name}/move",
+            context -> volumes(context).cancelMove(context.volume())),
         new Command(
             GET,
             "/volumes/{name}/failover",
-            context -> volumes(context).failovers().preview(context.name())),
+            context -> volumes(context).failovers().preview(context.volume())),
         new Command(POST, "/volumes/{name}/failover", MAX_BODY_BYTES, VolumeRoutes::failover),
         new Command(
             POST,
             "/volumes/{name}/switchover",
-            context -> volumes(context).switchOver(context.name(), context.ignoreBudget())),
+            context -> volumes(context).switchOver(context.volume(), context.ignoreBudget())),
         new Command(
             POST,
             "/volumes/{name}/release",
-            context -> volumes(context).release(context.name(), context.force())));
+            context -> volumes(context).release(context.volume(), context.force())));
   }
 
   private static VolumeOperations volumes(RequestContext context) {
@@ -64,12 +66,12 @@ final class VolumeRoutes {
     if (!node.isEmpty() && context.isSet("all")) {
       throw ApiException.invalid("specify either one node or all nodes, not both");
     }
-    return volumes(context).remove(context.name(), node, context.isSet("all"), context.force());
+    return volumes(context).remove(context.volume(), node, context.isSet("all"), context.force());
   }
 
   private static CompletionStage<?> failover(RequestContext context) {
     FailoverView.Request body = context.body(FailoverView.Request.class);
-    return volumes(context).failovers().start(context.name(), body.notBefore(), context.force());
+    return volumes(context).failovers().start(context.volume(), body.notBefore(), context.force());
   }
 
   private static CompletionStage<?> move(RequestContext context) {
@@ -79,7 +81,7 @@ final class VolumeRoutes {
     }
     return volumes(context)
         .move(
-            context.name(),
+            context.volume(),
             context.ops().swarm().resolveSelf(body.node()),
             body.replace(),
             body.bytesPerSecond(),

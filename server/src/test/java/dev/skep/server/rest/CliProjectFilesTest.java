@@ -2,14 +2,17 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.volume.VolumeReference;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.ReferenceResolver;
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -133,12 +136,12 @@ class CliProjectFilesTest {
   void invalidMountChangesNothing() throws IOException {
     cli.runOk("apply", "-f", FILE);
     ServiceSpec before = web();
-    cli.write(FILE, "services: {web: {image: 'web:2', volumes: ['./conf:/etc/app']}}\n");
+    cli.write(FILE, "services: {web: {image: 'web:2', volumes: ['./none:/etc/app:ro']}}\n");
 
     CliResult result = cli.skep("apply", "-f", FILE);
 
     assertThat(result.code()).isEqualTo(1);
-    assertThat(result.err()).contains(FILE + ":1:44: error", "add ':ro'");
+    assertThat(result.err()).contains(FILE + ":1:44: error", "does not exist");
     assertThat(web()).isEqualTo(before);
   }
 
@@ -163,18 +166,121 @@ class CliProjectFilesTest {
   }
 
   @Test
-  void optionTurnsAWritableDirectoryIntoAVolumeThatUpdatesKeep() throws IOException {
+  void writableDirectoryBecomesAVolumeThatUpdatesKeep() throws IOException {
     cli.write(FILE, "services: {web: {image: web, volumes: ['./conf:/etc/app']}}");
-    assertThat(cli.skep("apply", "-f", FILE).err()).contains("--relative-mounts volume");
+    cli.runOk("validate", "-f", FILE);
     assertThat(cli.runOk("render", "-f", FILE, "--relative-mounts=volume"))
         .contains("relative_mounts: volume");
 
     cli.runOk("apply", "-f", FILE, "--relative-mounts=volume");
+    ServiceSpec withOption = web();
+    cli.runOk("apply", "-f", FILE);
+    assertThat(web()).isEqualTo(withOption);
     cli.runOk("service", "update", "-d", "--env-add", "A=1", "shop_web");
 
     assertThat(files().fillsVolume()).startsWith("shop_conf-");
     ServiceSpec swarm = ReferenceResolver.toSwarm(state(), web());
     assertThat(ReferenceResolver.toModel(state(), swarm, Optional.of(web()))).isEqualTo(web());
+  }
+
+  @Test
+  void changedWritableFileIsDeployedAndTheApplyNamesThePreviousOne() throws IOException {
+    cli.write(FILE, "services: {web: {image: web, volumes: ['./conf/app.yml:/etc/app.yml']}}");
+    cli.runOk("apply", "-f", FILE);
+    FileReference first = files();
+    awaitFilled(first.fillsVolume().replace("{{.Task.Slot}}", "1"));
+    cli.runOk("diff", "-f", FILE);
+    cli.write(CONF, "changed");
+
+    assertThat(cli.skep("diff", "-f", FILE).out()).contains("volumes[/etc/app.yml].content");
+    assertThat(cli.skep("apply", "-f", FILE).err()).contains("/.skep/etc/app.yml");
+    assertThat(files().digest()).isNotEqualTo(first.digest());
+    assertThat(cli.skep("stack", "rollback", "--to", "1", "shop").err())
+        .contains("/.skep/etc/app.yml");
+    assertThat(files()).isEqualTo(first);
+    assertThat(cli.skep("service", "rollback", "-d", "shop_web").err())
+        .contains("/.skep/etc/app.yml");
+  }
+
+  @Test
+  void changedDirectoryOfAGlobalServiceIsReportedAndRestartsNothing() throws IOException {
+    cli.write(
+        FILE, "services: {web: {image: web, volumes: ['./conf:/c'], deploy: {mode: global}}}");
+    cli.runOk("apply", "-f", FILE);
+    ServiceSpec before = web();
+    awaitFilled(files().fillsVolume());
+    cli.write(CONF, "changed");
+
+    assertThat(cli.skep("apply", "-f", FILE).err()).contains("./conf do not reach volume");
+    assertThat(web()).isEqualTo(before);
+  }
+
+  @Test
+  void replicasShareAWritableDirectoryAndAutoscaledOnesAFile() throws IOException {
+    cli.write("shop/php.ini", "");
+    cli.write(
+        FILE,
+        """
+        services:
+          web: {image: web, volumes: ['./uploads:/u', './php.ini:/php.ini'], deploy: {replicas: 2}}
+          api:
+            image: api
+            volumes: ['./conf/app.yml:/app.yml']
+            deploy: {resources: {limits: {cpus: "1"}}}
+            x-skep: {autoscale: {min: 1, max: 3, cpu: 70%}}
+        """);
+
+    assertThat(cli.runOk("apply", "-f", FILE)).contains("shop_api");
+
+    assertThat(web().sharesVolumes()).isTrue();
+    assertThat(VolumeReference.resolve(state(), "shop_web:/u")).startsWith("shop_uploads-");
+    assertThat(VolumeReference.resolve(state(), "shop_api:/app.yml")).endsWith("-1");
+  }
+
+  @Test
+  void commandsFindAVolumeByItsServiceAndPath() throws IOException {
+    cli.write(
+        FILE,
+        """
+        services:
+          web: {image: web, volumes: ['./conf:/etc/app']}
+          api: {image: api, volumes: ['./app.ini:/app.ini'], deploy: {replicas: 2}}
+        """);
+    cli.write("shop/app.ini", "");
+    cli.runOk("apply", "-f", FILE);
+    String volume = files().fillsVolume();
+    awaitFilled(volume);
+
+    assertThat(cli.runOk("volume", "inspect", "shop_web:/etc/app/")).contains(volume);
+    assertThat(cli.runOk("describe", "volume", "shop_web:/etc/app")).contains(volume);
+    for (String command : List.of("rm", "release", "switchover", "failover", "restore")) {
+      assertThat(cli.skep("volume", command, "shop_web:/etc/app").err())
+          .as(command)
+          .contains(volume);
+      assertThat(cli.skep("volume", command, "shop_conf").err())
+          .as(command)
+          .contains("did you mean '" + volume + "'?");
+    }
+    assertThat(cli.skep("volume", "inspect", "shop_web:/etc").err())
+        .contains("no local volume at /etc; did you mean 'shop_web:/etc/app'?");
+    assertThat(cli.skep("volume", "inspect", "shop_web").err()).contains("'shop_web:/etc/app'");
+    assertThat(cli.skep("volume", "inspect", "web:/etc/app").err()).contains("'shop_web'");
+    assertThat(cli.skep("volume", "inspect", "shop_api:/app.ini").err())
+        .contains("as in shop_api.1:/app.ini");
+    assertThat(VolumeReference.resolve(state(), "shop_api.2:/app.ini"))
+        .matches("shop_app-ini-[0-9a-f]{8}-2");
+
+    cli.runOk("stack", "rm", "shop");
+    Polling.until(() -> state().services().findAny().isEmpty());
+    cli.runOk("volume", "rm", "--force", "shop_web:/etc/app");
+    assertThat(cli.runOk("volume", "ls", "-q")).doesNotContain(volume);
+  }
+
+  private void awaitFilled(String volume) {
+    cli.manager()
+        .volumes(InMemoryManager.SELF)
+        .put(volume, FakeVolumeStore.archive("rows", _ -> {}));
+    Polling.until(() -> state().nodes().anyMatch(it -> it.description().hasLocalVolume(volume)));
   }
 
   @Test

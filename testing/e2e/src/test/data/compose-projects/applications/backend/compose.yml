@@ -17,7 +17,7 @@ services:
     environment:
       PORT: ${DB_PORT}
     volumes:
-      - ./init/roles.sql:/init/roles.sql
+      - ./init/roles.sql:/init/roles.sql:ro
     depends_on:
       logs: {condition: service_healthy}
     healthcheck:

@@ -1,5 +1,3 @@
-x-skep: {relative_mounts: volume}
-
 services:
   writer:
     image: ${IMAGES}/pause:1

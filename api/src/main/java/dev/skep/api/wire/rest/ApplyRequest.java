@@ -30,8 +30,8 @@ import java.util.Map;
  * @param envFiles the names of the files that provided variables, for the stack history
  * @param profiles the profiles to enable in addition to services without a profile; {@code *}
  *     enables all profiles
- * @param relativeMounts the value of {@code x-skep.relative_mounts} for all stacks, or empty. With
- *     {@code volume}, each writable relative bind mount becomes a volume that is filled once.
+ * @param relativeMounts the value of {@code x-skep.relative_mounts} for all stacks, or empty. The
+ *     default and only mode is {@code volume}.
  * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
  *     {@code changed} (only for new services and changed tags), or {@code never}
  * @param logins registry credentials; each service stores the credentials for its image's registry

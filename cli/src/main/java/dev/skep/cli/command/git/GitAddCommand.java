@@ -86,8 +86,7 @@ final class GitAddCommand extends ClientCommand {
   @Option(
       names = "--relative-mounts",
       paramLabel = "MODE",
-      description =
-          "With 'volume', store each writable relative directory in a volume that is filled once")
+      description = "How to store writable relative mounts: 'volume' (the default and only mode)")
   private String relativeMounts = "";
 
   @Option(

@@ -34,8 +34,7 @@ public final class ParseOptions {
   @Option(
       names = "--relative-mounts",
       paramLabel = "MODE",
-      description =
-          "With 'volume', store each writable relative directory in a volume that is filled once")
+      description = "How to store writable relative mounts: 'volume' (the default and only mode)")
   String relativeMounts = "";
 
   @Option(names = "--warnings-as-errors", description = "Treat warnings as errors")

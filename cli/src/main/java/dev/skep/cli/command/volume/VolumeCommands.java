@@ -107,7 +107,7 @@ public final class VolumeCommands extends CommandGroup {
         description = "Release the volume even if that abandons data or risks two writers")
     private boolean force;
 
-    @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Volume name")
+    @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Volume name, or SERVICE:PATH")
     private List<String> names = new ArrayList<>();
 
     @Override
@@ -144,7 +144,7 @@ public final class VolumeCommands extends CommandGroup {
         description = "Delete a copy even if a service may still need its data")
     private boolean force;
 
-    @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Volume name")
+    @Parameters(paramLabel = "VOLUME", arity = "1..*", description = "Volume name, or SERVICE:PATH")
     private List<String> names = new ArrayList<>();
 
     @Override

@@ -42,7 +42,7 @@ final class VolumeFailoverCommand extends ClientCommand {
 
   @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
-  @Parameters(paramLabel = "VOLUME", description = "Volume name")
+  @Parameters(paramLabel = "VOLUME", description = "Volume name, or SERVICE:PATH")
   private String name = "";
 
   private String phase = "";

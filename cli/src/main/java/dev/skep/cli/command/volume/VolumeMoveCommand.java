@@ -43,7 +43,7 @@ final class VolumeMoveCommand extends ClientCommand {
 
   @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
-  @Parameters(index = "0", paramLabel = "VOLUME", description = "Volume name")
+  @Parameters(index = "0", paramLabel = "VOLUME", description = "Volume name, or SERVICE:PATH")
   private String name = "";
 
   @Parameters(

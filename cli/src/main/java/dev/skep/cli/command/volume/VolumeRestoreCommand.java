@@ -61,7 +61,9 @@ final class VolumeRestoreCommand extends ClientCommand {
 
   @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
-  @Parameters(paramLabel = "VOLUME", description = "Volume that receives the data")
+  @Parameters(
+      paramLabel = "VOLUME",
+      description = "Volume that receives the data: its name, or SERVICE:PATH")
   private String name = "";
 
   private String phase = "";

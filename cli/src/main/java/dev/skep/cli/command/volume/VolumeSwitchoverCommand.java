@@ -26,7 +26,7 @@ final class VolumeSwitchoverCommand extends ClientCommand {
 
   @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
-  @Parameters(paramLabel = "VOLUME", description = "Volume name")
+  @Parameters(paramLabel = "VOLUME", description = "Volume name, or SERVICE:PATH")
   private String name = "";
 
   @Override

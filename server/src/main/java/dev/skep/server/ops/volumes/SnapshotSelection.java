@@ -2,6 +2,7 @@ package dev.skep.server.ops.volumes;
 
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.volume.VolumeReference;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
@@ -85,7 +86,11 @@ public final class SnapshotSelection {
         .filter(it -> it.cluster().equals(cluster))
         .findFirst()
         .or(() -> candidates().findFirst())
-        .orElseThrow(() -> notFound("complete snapshot", ""));
+        .orElseThrow(() ->
+            notFound(
+                "complete snapshot",
+                VolumeReference.suggestion(
+                    source, newestFirst.stream().map(BackupSnapshotView::target).toList())));
   }
 
   private BackupSnapshotView byId(String id) {

@@ -9,6 +9,7 @@ import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.SwitchoverAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
 import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.admission.volume.VolumeReference;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
@@ -70,6 +71,14 @@ public final class VolumeOperations {
     this.connector = connector;
   }
 
+  /** Returns the name of the volume that a {@link VolumeReference} identifies. */
+  public String resolve(String reference) {
+    return VolumeReference.isMount(reference)
+        ? VolumeReference.resolve(
+            authorizer.cluster(Permission.CLUSTER_READ).store().state(), reference)
+        : reference;
+  }
+
   /**
    * Returns all volumes.
    *
@@ -89,7 +98,7 @@ public final class VolumeOperations {
       VolumeView view =
           views(state, node -> sizes && !node.description().lacksLocalVolume(name)).of(name);
       if (view.copies().isEmpty()) {
-        throw VolumeLookup.notFound(name);
+        throw VolumeLookup.notFound(state, name);
       }
       return view;
     });

@@ -367,8 +367,7 @@ class SourceManifestsTest {
   }
 
   private static String withVolumes(String mounts) {
-    return "x-skep: {relative_mounts: volume}\nservices: {web: {image: web, volumes: [%s]}}"
-        .formatted(mounts);
+    return "services: {web: {image: web, volumes: [%s]}}".formatted(mounts);
   }
 
   @Test
@@ -397,11 +396,13 @@ class SourceManifestsTest {
   }
 
   @Test
-  void sourceCanTurnWritableDirectoriesIntoVolumes() throws IOException {
+  void writableMountsBecomeVolumes() throws IOException {
     files.put(
-        "prod/shop/stack.yml", "services: {web: {image: web, volumes: [./conf:/c, ./ignored:/d]}}");
+        "prod/shop/stack.yml",
+        "services: {web: {image: web, volumes: [./conf:/c, ./ignored:/d, ./a.ini:/a]}}");
     files.put("prod/shop/conf/app.conf", "a");
-    assertProblem("./conf is writable");
+    files.put("prod/shop/a.ini", "a");
+    assertProblem("none");
 
     ReadResult result =
         withCommit(source ->
@@ -410,7 +411,7 @@ class SourceManifestsTest {
 
     assertThat(result.problems()).isEmpty();
     assertThat(((ReadResult.Accepted) result).stack().services().getFirst().secrets())
-        .hasSize(2)
+        .hasSize(3)
         .noneMatch(file -> file.fillsVolume().isEmpty());
   }
 }
