@@ -6837,7 +6837,7 @@ components:
       description: The scheduler's judgment of the nodes for the next task of one slot, with the service's
         current spec. The slot's present task does not count.
       type: object
-      required: [task, volume, nodes, omittedNodes]
+      required: [task, volume, hostPath, nodes, omittedNodes]
       properties:
         task:
           type: string
@@ -6845,6 +6845,9 @@ components:
         volume:
           type: string
           description: The name of a volume that confines the slot to its current node, or empty.
+        hostPath:
+          type: string
+          description: The source of a bind mount that confines the slot to its current node, or empty.
         nodes:
           type: array
           items:

@@ -83,6 +83,7 @@ public final class Agent implements AutoCloseable {
   private final Optional<DiskComponents> disks;
   private final Optional<ProxyManager> proxy;
   private final VolumeReconciler volumes;
+  private final HostPathMonitor hostPaths;
   private final TaskExecutor taskExecutor;
   private final PayloadStore payloads = new PayloadStore();
   private final UpdateImagePuller updateImages;
@@ -185,6 +186,7 @@ public final class Agent implements AutoCloseable {
     this.networks =
         new NetworkReconciler(runtime, dataPlane, scheduler, this::wakeTasks, outbox::wakeSender);
     this.volumes = new VolumeReconciler(runtime, scheduler, outbox::wakeSender, this::wakeTasks);
+    this.hostPaths = new HostPathMonitor(runtime, scheduler, outbox::wakeSender);
     this.images =
         runtime
             .images()
@@ -509,6 +511,7 @@ public final class Agent implements AutoCloseable {
             images.flatMap(ImageGarbageCollector::pollQuery),
             updateImages.pollReport(),
             volumes.pollReport(),
+            hostPaths.pollReport(),
             disks.flatMap(it -> it.monitor().pollReport()))
         .<SessionMessage>flatMap(Optional::stream)
         .toList();
@@ -615,6 +618,11 @@ public final class Agent implements AutoCloseable {
 
   private boolean hasUpdateImage(AssignedTask task) {
     return updateImages.hasProvided(task);
+  }
+
+  /** Replaces the host paths that this node inspects. */
+  public void inspectHostPaths(SessionMessage.HostPathRequest request) {
+    hostPaths.request(request);
   }
 
   /** Replaces the leader's instructions for this node's volumes. */

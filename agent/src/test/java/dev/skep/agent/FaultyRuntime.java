@@ -15,6 +15,8 @@ import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.HostPathInventory.Content;
+import dev.skep.api.model.HostPathInventory.Finding;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReadinessCheck;
@@ -80,6 +82,7 @@ public final class FaultyRuntime implements ContainerRuntime {
   public volatile String diskFailure = "";
   public volatile Runnable duringDiskCheck = () -> {};
   final Set<String> missingPaths = ConcurrentHashMap.newKeySet();
+  final Map<String, Finding> hostPaths = new ConcurrentHashMap<>();
 
   /**
    * The simulated behavior of a task's container.
@@ -233,6 +236,12 @@ public final class FaultyRuntime implements ContainerRuntime {
   @Override
   public boolean lacksPath(String path) {
     return missingPaths.contains(path);
+  }
+
+  @Override
+  public Finding inspectHostPath(String path, boolean compare) {
+    Finding found = hostPaths.getOrDefault(path, Finding.of(Content.EMPTY));
+    return compare ? found : Finding.of(found.content());
   }
 
   @Override

@@ -175,7 +175,7 @@ public final class NodeAdmission {
         desired.role(),
         desired.availability(),
         // The first session adds the names if the feature level permits them.
-        desired.description().withNamedResources(Map.of()),
+        desired.description().withNamedResources(Map.of()).withHostPaths(null),
         desired.role() == Node.Role.MANAGER ? desired.manager().orElse(null) : null,
         Node.Status.unknown(),
         desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null),

@@ -2,6 +2,7 @@ package dev.skep.admission.node;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.volume.HostPathRisks;
 import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -56,6 +57,7 @@ public final class PinnedTaskWarnings {
                   VolumeUse.bindings(state, task).stream()
                       .limit(1)
                       .map(volume -> drainWarning(state, task, volume))));
+      warn(tx, HostPathRisks.ofDrain(state, before));
       warn(
           tx,
           state

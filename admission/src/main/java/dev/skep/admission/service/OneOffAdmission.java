@@ -12,6 +12,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.HostPathUse;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Quota;
@@ -27,6 +28,7 @@ import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.validation.rules.ServiceRules;
@@ -143,11 +145,15 @@ public final class OneOffAdmission {
                     : mount)
             .toList();
     List<String> constraints = new ArrayList<>(spec.task().placement().constraints());
-    first
-        .filter(task ->
-            mounts.stream().anyMatch(mount -> !mount.source().isEmpty())
-                && !VolumeUse.isPinned(state, task))
-        .map(Task::node)
+    HostPathPins.of(state, service).stream()
+        .map(HostPathUse::node)
+        .findFirst()
+        .or(() ->
+            first
+                .filter(task ->
+                    mounts.stream().anyMatch(mount -> !mount.source().isEmpty())
+                        && !VolumeUse.isPinned(state, task))
+                .map(Task::node))
         .ifPresent(node -> constraints.add("node.id == " + node));
     // The task is not a replica, and may need the node of one.
     List<TaskSpec.Affinity> apart =

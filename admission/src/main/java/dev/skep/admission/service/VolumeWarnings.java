@@ -4,10 +4,14 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
+import dev.skep.api.state.DataMount;
+import dev.skep.api.state.HostPathPins;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.HostPaths;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Warns about services whose volumes behave differently than the user might expect. */
 final class VolumeWarnings {
@@ -39,10 +43,35 @@ final class VolumeWarnings {
                           + " to volume %s; if that is safe, %s")
                       .formatted(spec.name(), use.name(), OPT_OUT)));
     }
+    TaskData.of(spec)
+        .kept(DataMount.Storage.HOST_PATH)
+        .forEach(mount -> ofBindMount(spec, mount).ifPresent(warnings::add));
     if (spec.standby() != null) {
       warnings.addAll(ofStandby(service, spec));
     }
     return warnings;
+  }
+
+  private static Optional<String> ofBindMount(ServiceSpec spec, DataMount mount) {
+    String declaration =
+        "declare %s shared or disposable under 'x-skep.data'".formatted(mount.target());
+    if (HostPathPins.appliesTo(spec)) {
+      return Optional.of(
+              ("service %s uses stop-first instead of start-first if %s is a local path, because two"
+                      + " tasks would write to it; if that is safe, %s")
+                  .formatted(spec.name(), mount.source(), declaration))
+          .filter(_ ->
+              spec.update().order() == Order.START_FIRST
+                  || spec.rollback().order() == Order.START_FIRST);
+    }
+    return Optional.of(
+            ("service %s runs several tasks, which write to %s on whichever node they run; unless that"
+                    + " is a network file system, use a named volume or add ':ro', or %s")
+                .formatted(spec.name(), mount.source(), declaration))
+        .filter(_ ->
+            spec.mode() instanceof ServiceSpec.Mode.Replicated
+                && spec.task().placement().constraints().isEmpty()
+                && spec.task().placement().require().isEmpty());
   }
 
   private static List<String> ofStandby(Id service, ServiceSpec spec) {
@@ -55,7 +84,7 @@ final class VolumeWarnings {
     }
     HostPaths.findObstacle(spec)
         .map(cause ->
-            "a failover uses the other node's files, and a switchover is refused, because "
+            "without a network file system, a failover requires --force and a switchover is refused, because "
                 + cause.message())
         .ifPresent(warnings::add);
     for (ContainerSpec.Mount mount : spec.task().container().mounts()) {

@@ -344,7 +344,9 @@ public final class DataLossWarnings {
                     "volume %s on node %s has the writes that a failover has left behind, and stays on that host"
                         .formatted(name, node.meta().name()),
                     false));
-    return Stream.concat(copies, diverged).toList();
+    return Stream.of(copies, diverged, HostPathRisks.ofRemoval(state, node))
+        .flatMap(it -> it)
+        .toList();
   }
 
   private static Optional<AdmissionWarning> ofLostStandby(Volume volume, Node node) {

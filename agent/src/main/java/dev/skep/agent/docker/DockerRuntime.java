@@ -17,6 +17,7 @@ import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.docker.host.BootEpoch;
 import dev.skep.agent.docker.host.DiskWriteProbe;
 import dev.skep.agent.docker.host.HostInfo;
+import dev.skep.agent.docker.host.HostPathInspector;
 import dev.skep.agent.files.PlaceholderExpander;
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.files.TaskFiles.TaskFile;
@@ -39,6 +40,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.HostPathInventory;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -92,6 +94,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final OverlayNetworks networks;
   private final PreviousIdentityCleaner previousIdentities;
   private final LocalVolumes localVolumes;
+  private final HostPathInspector hostPaths = new HostPathInspector();
   private final TaskValidator validator;
   private final VolumeFiller filler;
   private final VolumeGuard guard;
@@ -327,6 +330,11 @@ public final class DockerRuntime implements ContainerRuntime {
     } catch (InvalidPathException _) {
       return false;
     }
+  }
+
+  @Override
+  public HostPathInventory.Finding inspectHostPath(String path, boolean compare) {
+    return hostPaths.inspect(path, compare);
   }
 
   @Override

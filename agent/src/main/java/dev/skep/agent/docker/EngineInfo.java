@@ -61,7 +61,8 @@ final class EngineInfo {
         FeatureLevel.supported(),
         null,
         Runtime.getRuntime().maxMemory(),
-        namedResources(info));
+        namedResources(info),
+        null);
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */

@@ -3,6 +3,7 @@ package dev.skep.agent.runtime;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.HostPathInventory;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
@@ -88,6 +89,15 @@ public interface ContainerRuntime extends AutoCloseable {
   /** Returns whether a path is known not to exist on the host of the containers. */
   default boolean lacksPath(String path) {
     return false;
+  }
+
+  /**
+   * Finds out what the source of a bind mount is on the host of the containers. Blocks briefly.
+   *
+   * @param compare whether to compute the digest of the files
+   */
+  default HostPathInventory.Finding inspectHostPath(String path, boolean compare) {
+    return HostPathInventory.Finding.of(HostPathInventory.Content.UNKNOWN);
   }
 
   /** Stores a stamp with an existing local volume. It is on disk when this method returns. */

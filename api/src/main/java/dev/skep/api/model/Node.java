@@ -409,6 +409,7 @@ public record Node(
    * @param heapBytes the maximum heap size of the node's daemon, or 0 if it is unknown
    * @param namedResources the names of the generic resources that have names, by kind. Each also
    *     counts as one in {@code genericResources}.
+   * @param hostPaths the sources of bind mounts, or null if the agent has not inspected any
    */
   @Withers
   public record Description(
@@ -432,7 +433,8 @@ public record Node(
       int featureLevel,
       @Nullable DiskPressure diskPressure,
       long heapBytes,
-      @SinceLevel(2) Map<String, List<String>> namedResources)
+      @SinceLevel(2) Map<String, List<String>> namedResources,
+      @SinceLevel(3) @Nullable HostPathInventory hostPaths)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
@@ -447,7 +449,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null, false, null, 0, null, 0, Map.of());
+          null, false, null, 0, null, 0, Map.of(), null);
     }
 
     /**

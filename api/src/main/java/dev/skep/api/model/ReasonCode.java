@@ -247,6 +247,46 @@ public enum ReasonCode {
       "volume, node",
       "waiting for the previous task to stop using volume {volume} on node {node}"),
 
+  // ---- waits for the files of a bind mount
+
+  HOST_PATH_UNAVAILABLE(
+      Category.VOLUME_UNAVAILABLE,
+      "The node that has the files of the task's bind mount cannot run the task. `inactiveNode` is set if it is drained or paused, and `removed` if it has left the cluster.",
+      "path, node, service, inactiveNode, removed, label",
+      "waiting for the files in {path} on node {node}, which {causes}[; to use this node, run '{remedy1}']"
+          + "; to use another node[ or a host that has joined again{removed||}], copy the files there, run '{remedy3}', and remove the label when the task runs",
+      safe("skep node update --availability active {inactiveNode}", "activate the node"),
+      safe("skep describe service {service}", "see where the task can run"),
+      destructive(
+          "skep service update --label-add {label} --constraint-add node.hostname==NODE {service}",
+          "continue with the files of another node")),
+  HOST_PATH_AMBIGUOUS(
+      Category.VOLUME_UNAVAILABLE,
+      "The source of a bind mount has files on several nodes, and they differ or are too large to compare. The service has not used the path yet.",
+      "path, nodes, service",
+      "nodes {nodes} each have their own files in {path}; choose the node with the right ones with a placement constraint or '{remedy1}', or, if any will do, declare the mount shared or disposable under 'x-skep.data'",
+      safe(
+          "skep service update --constraint-add node.hostname==NODE {service}",
+          "choose the node that has the right files")),
+  HOST_PATH_ELSEWHERE(
+      Category.VOLUME_UNAVAILABLE,
+      "The files of a bind mount are not on the node that has the task's volumes or its other files.",
+      "path, nodes, otherNodes, service, label",
+      "the files in {path} are on {nodes}, but the task's other data is on {otherNodes}; move its volumes to the files, or copy the files, run '{remedy2}', and remove the label when the task runs",
+      safe("skep describe service {service}", "see the service's mounts"),
+      destructive(
+          "skep service update --label-add {label} --constraint-add node.hostname==NODE {service}",
+          "continue with the files of another node")),
+  HOST_PATH_NOT_INSPECTED(
+      Category.VOLUME_BUSY,
+      "A node has not reported yet whether it has files at the source of the task's bind mount.",
+      "path, node",
+      "waiting for node {node} to report whether it has files in {path}"),
+  HOST_PATH_IN_USE(
+      "The previous task has not stopped writing to the source of the bind mount yet.",
+      "path, node",
+      "waiting for the previous task to stop using {path} on node {node}"),
+
   // ---- ways to continue without the bound copy of a volume
 
   VOLUME_NEWER_COPY_AVAILABLE(

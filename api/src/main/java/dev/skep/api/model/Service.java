@@ -48,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  * @param routeFailures the routes whose requests mostly fail; updating them does not change the
  *     version
  * @param tag the status of the image tag that the service follows, or null if there is none
+ * @param hostPaths the latest use of each host path by a task that has been deleted; they are
+ *     recorded at commit, and do not change the version
  */
 @Withers
 public record Service(
@@ -66,7 +68,8 @@ public record Service(
     @Nullable RolloutReview review,
     @SinceLevel(2) @Nullable Id oneOffOf,
     @SinceLevel(2) List<RouteFailure> routeFailures,
-    @SinceLevel(2) @Nullable TagStatus tag)
+    @SinceLevel(2) @Nullable TagStatus tag,
+    @SinceLevel(3) List<HostPathUse> hostPaths)
     implements Resource, ServiceBuilder.With {
   /** The label of a one-off task's container, as {@code docker compose run} sets it. */
   public static final String ONE_OFF_LABEL = "com.docker.compose.oneoff";
@@ -74,6 +77,7 @@ public record Service(
   public Service {
     changes = Immutable.list(changes);
     logins = Immutable.list(logins);
+    hostPaths = Immutable.list(hostPaths);
     routeFailures = Immutable.list(routeFailures);
   }
 
@@ -81,7 +85,7 @@ public record Service(
   public static Service create(Metadata meta, Id revision) {
     return new Service(
         meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null, null,
-        List.of(), null);
+        List.of(), null, List.of());
   }
 
   /** Returns the cause of the latest change that replaced tasks, or empty if there was none. */

@@ -175,6 +175,7 @@ final class Commit {
       draft.remove(resource);
       if (resource instanceof Task task) {
         new VolumeRules(draft).afterDeletion(task);
+        HostPathHistory.afterDeletion(draft, task);
       }
     }
     return rejection;

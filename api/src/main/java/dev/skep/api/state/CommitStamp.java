@@ -147,6 +147,7 @@ record CommitStamp(
         requested
             .withEndpoint(retained.equals(ServiceEndpoint.NONE) ? null : retained)
             .withRebalance(existing.map(Service::rebalance).orElse(null))
+            .withHostPaths(existing.map(Service::hostPaths).orElse(List.of()))
             .withRouteFailures(existing.map(Service::routeFailures).orElse(List.of()))
             .withLogins(RegistryLogin.committed(requested.logins(), time))
             .withJobHistory(jobHistory(requested, existing, revision.spec().job()));

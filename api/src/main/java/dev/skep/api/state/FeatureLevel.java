@@ -54,6 +54,9 @@ public final class FeatureLevel {
   /** The level from which the replicas of a service can share one copy of a volume. */
   public static final int SHARED_VOLUMES = 3;
 
+  /** The level from which nodes inspect host paths, and a service records where it used them. */
+  public static final int HOST_PATHS = 3;
+
   private static final int SUPPORTED = 3;
 
   private FeatureLevel() {}

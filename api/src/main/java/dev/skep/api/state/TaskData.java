@@ -32,11 +32,6 @@ public record TaskData(List<DataMount> mounts) {
    */
   public static final String UNPINNED_LABEL = "dev.skep.unpinned-mounts";
 
-  /** Matches the paths that give access to the node itself instead of storing a service's data. */
-  private static final Pattern SYSTEM_PATH =
-      Pattern.compile(
-          "/|/(dev|proc|sys|run|var/run|lib/modules)(/.*)?|/etc/(localtime|timezone)|.*\\.sock");
-
   /** Matches the directories whose files no program may expect after a restart, by the FHS. */
   private static final Pattern TEMPORARY_PATH = Pattern.compile("/(tmp|run|var/run)(/.*)?");
 
@@ -52,13 +47,39 @@ public record TaskData(List<DataMount> mounts) {
   /** Returns the data of a spec's tasks, including what the service's nodes have reported. */
   public static TaskData of(ClusterState state, Id service, ServiceSpec spec) {
     return of(
-        spec,
-        state
-            .tasksOfService(service)
-            .flatMap(task -> Stream.ofNullable(task.status().container()))
-            .map(Task.ContainerStatus::imageVolumes)
-            .flatMap(List::stream)
+            spec,
+            state
+                .tasksOfService(service)
+                .flatMap(task -> Stream.ofNullable(task.status().container()))
+                .map(Task.ContainerStatus::imageVolumes)
+                .flatMap(List::stream)
+                .toList())
+        .withFindings(state, service, spec);
+  }
+
+  /** Returns the kept bind mounts of a spec, according to what the nodes have found. */
+  public static List<DataMount> keptHostPaths(ClusterState state, Id service, ServiceSpec spec) {
+    return of(spec).withFindings(state, service, spec).kept(Storage.HOST_PATH);
+  }
+
+  private TaskData withFindings(ClusterState state, Id service, ServiceSpec spec) {
+    return new TaskData(
+        mounts.stream()
+            .map(it ->
+                it.storage() != Storage.HOST_PATH || isDeclared(spec, it.target())
+                    ? it
+                    : new DataMount(
+                        it.target(),
+                        it.storage(),
+                        it.source(),
+                        HostPathFindings.durabilityOf(state, service, it.source())))
             .toList());
+  }
+
+  /** Returns whether a spec states the durability of the bind mount with the given target. */
+  static boolean isDeclared(ServiceSpec spec, String target) {
+    return spec.task().container().data().containsKey(target)
+        || isUnpinned(spec, Mount.of(Mount.Type.BIND, "", target, false));
   }
 
   /** Returns the data of a spec whose image declares the given paths with {@code VOLUME}. */
@@ -114,9 +135,7 @@ public record TaskData(List<DataMount> mounts) {
     if (declared != null) {
       return declared;
     } else if (mount.type() == Mount.Type.BIND) {
-      return isUnpinned(spec, mount) || SYSTEM_PATH.matcher(mount.source()).matches()
-          ? Durability.SHARED
-          : Durability.KEPT;
+      return isUnpinned(spec, mount) ? Durability.SHARED : HostPathFindings.guess(mount.source());
     } else if (!VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions())) {
       return VolumeOptions.storesDataInMemory(mount.volumeOptions())
           ? Durability.DISPOSABLE

@@ -130,9 +130,11 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
             .toList();
   }
 
-  /** Returns whether a task is confined to a node by a volume, or will be once it is bound. */
+  /** Returns whether a task is confined to a node by a volume or a bind mount, or will be. */
   public static boolean isPinned(ClusterState state, Task task) {
-    return of(state, task).stream().anyMatch(VolumeUse::pins) || !bindings(state, task).isEmpty();
+    return of(state, task).stream().anyMatch(VolumeUse::pins)
+        || !bindings(state, task).isEmpty()
+        || !HostPathPins.keptPaths(state, task).isEmpty();
   }
 
   /** Returns a volume whose hold prevents a task from being assigned. */

@@ -223,10 +223,9 @@ public final class FailoverAssessment {
       case UnfencedWriter(Reason cause) -> Optional.of(cause);
       case StandbyUnsuitable(_, Reason cause) -> Optional.of(cause);
       case StartProblem(Reason cause) -> Optional.of(cause);
+      case HostPath(Reason cause) -> Optional.of(cause);
       // The user has accepted a loss of up to max_age, and the snapshot remains.
       case NewerSnapshot _ -> Optional.empty();
-      // The deployment has warned about it, and the path exists on the node.
-      case HostPath _ -> Optional.empty();
       // Such a node is also unsuitable, and that finding has the cause.
       case StandbyNotReady _ -> Optional.empty();
       // These end the decision earlier.

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -106,17 +107,29 @@ public final class VolumeMoves {
   /** Returns why the services that follow the given volumes would lack local data on a node. */
   public static Optional<Reason> findMissingData(
       ClusterState state, List<Volume> group, Node target) {
-    return findHostData(state, group).or(() -> findMissingVolume(state, group, target));
+    return findHostData(
+            state, group, (service, spec) -> HostPaths.areOn(state, service, spec, target))
+        .or(() -> findMissingVolume(state, group, target));
   }
 
   /** Returns the reason if a service that follows the given volumes has data in a host path. */
   public static Optional<Reason> findHostData(ClusterState state, List<Volume> group) {
+    return findHostData(state, group, (_, _) -> false);
+  }
+
+  private static Optional<Reason> findHostData(
+      ClusterState state, List<Volume> group, BiPredicate<Id, ServiceSpec> exempt) {
     return group.stream()
         .flatMap(volume ->
             state
                 .servicesMounting(volume.name())
                 .filter(service -> usesWith(state, service, volume.name()).findAny().isPresent()))
-        .flatMap(service -> state.spec(service.id()).flatMap(HostPaths::findObstacle).stream())
+        .flatMap(service ->
+            state
+                .spec(service.id())
+                .filter(spec -> !exempt.test(service.id(), spec))
+                .flatMap(spec -> HostPaths.findObstacle(state, service.id(), spec))
+                .stream())
         .min(Comparator.comparing(reason -> reason.argument("service")));
   }
 

@@ -65,7 +65,8 @@ public final class Samples {
             0,
             null,
             0,
-            Map.of());
+            Map.of(),
+            null);
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

@@ -168,6 +168,9 @@ public final class DescribeFormatter {
     out.addIf(
         !placement.volume().isEmpty(),
         " Volume " + placement.volume() + " keeps the task on its current node.");
+    out.addIf(
+        !placement.hostPath().isEmpty(),
+        " The bind mount of " + placement.hostPath() + " keeps the task on its current node.");
     TextTable table = TextTable.of("NODE", "RANK", "SCORE", "OTHER REPLICAS", "DETAILS");
     for (PlacementView.Candidate node : placement.nodes()) {
       table.addRow(

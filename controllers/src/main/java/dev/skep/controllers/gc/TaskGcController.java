@@ -1,5 +1,6 @@
 package dev.skep.controllers.gc;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -8,6 +9,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
@@ -37,10 +39,15 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
    * @param tasks the tasks, oldest first
    * @param limit the number of tasks to keep, including the current one; a negative value keeps all
    * @param fence the singleton fence of the service
+   * @param records the IDs of the tasks that alone show where the service's files are
    */
-  public record View(List<PlacedTask> tasks, int limit, SingletonFence fence) {
+  public record View(List<PlacedTask> tasks, int limit, SingletonFence fence, Set<Id> records) {
 
     private boolean mustKeep(PlacedTask placed, Instant now) {
+      return isNeeded(placed, now) || records.contains(placed.task().id());
+    }
+
+    private boolean isNeeded(PlacedTask placed, Instant now) {
       return placed.mustBeKept() || fence.hasActiveLease(placed.task(), now);
     }
   }
@@ -64,7 +71,8 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
       case Change.Deleted(Node removed) -> slotsOf(state.tasksOnNode(removed.id()));
       // The new spec might have a lower history limit.
       case Change.Updated(Service before, Service after)
-          when !before.revision().equals(after.revision()) ->
+          when !before.revision().equals(after.revision())
+              || before.isRemoving() != after.isRemoving() ->
           slotsOf(state.tasksOfService(after.id()).filter(task -> !task.shouldRun()));
       // A new limit applies to all existing slots immediately, not only when their tasks change.
       case Change.Updated(Cluster before, Cluster after)
@@ -105,7 +113,15 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
             .filter(required -> required > 0)
             .orElse(configured);
     return Optional.of(
-        new View(tasks, limit, SingletonFence.forService(slot.service(), state, observations)));
+        new View(
+            tasks,
+            limit,
+            SingletonFence.forService(slot.service(), state, observations),
+            tasks.stream()
+                .map(PlacedTask::task)
+                .filter(task -> HostPathHistory.isOnlyRecord(state, task))
+                .map(Task::id)
+                .collect(Collectors.toSet())));
   }
 
   @Override

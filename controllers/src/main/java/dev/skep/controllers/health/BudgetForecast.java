@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.rest.HealthView;
@@ -123,6 +124,7 @@ public final class BudgetForecast {
   /** Returns whether a task's slot cannot run while its node is drained. */
   private boolean isConfined(Task task) {
     return task.slotNode() != null
+        || HostPathPins.find(state, task).isPresent()
         || VolumeUse.bindings(state, task).stream()
             .anyMatch(volume ->
                 !volume.isRelocating()

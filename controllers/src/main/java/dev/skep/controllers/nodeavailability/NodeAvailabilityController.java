@@ -159,9 +159,14 @@ public final class NodeAvailabilityController
   }
 
   private static NodeObservation forFeatureLevel(NodeObservation observation, ClusterState state) {
-    return state.featureLevel() >= FeatureLevel.NAMED_RESOURCES
-        ? observation
-        : observation.withDescription(observation.description().withNamedResources(Map.of()));
+    if (state.featureLevel() >= FeatureLevel.HOST_PATHS) {
+      return observation;
+    }
+    Node.Description description = observation.description().withHostPaths(null);
+    return observation.withDescription(
+        state.featureLevel() >= FeatureLevel.NAMED_RESOURCES
+            ? description
+            : description.withNamedResources(Map.of()));
   }
 
   /** Ignores reports about floating addresses that the node was never assigned. */
@@ -429,6 +434,7 @@ public final class NodeAvailabilityController
     return observed
         .withHostname(stored.hostname())
         .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
+        .withHostPaths(observed.hostPaths() == null ? stored.hostPaths() : observed.hostPaths())
         .withNetwork(observed.network() == null ? lastKnownNetwork(node) : observed.network());
   }
 

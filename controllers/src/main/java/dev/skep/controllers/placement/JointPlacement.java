@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
@@ -11,6 +12,7 @@ import dev.skep.controllers.placement.RelatedServices.Link;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
+import dev.skep.controllers.placement.VolumeRequirement.WithFiles;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,6 +53,7 @@ final class JointPlacement {
   private final PlacementModel model;
   private final ClusterState state;
   private final VolumePlacement volumes;
+  private final HostPathPlacement hostPaths;
   private final Set<Id> visited = new HashSet<>();
   private final Deque<Runnable> undo = new ArrayDeque<>();
   private final List<Choice> chosen = new ArrayList<>();
@@ -60,7 +63,8 @@ final class JointPlacement {
   /** The node for the next task of a slot. */
   record Choice(SlotRequest request, CandidateNode node) {}
 
-  JointPlacement(PlacementModel model, VolumePlacement volumes) {
+  JointPlacement(PlacementModel model, VolumePlacement volumes, HostPathPlacement hostPaths) {
+    this.hostPaths = hostPaths;
     this.model = model;
     this.state = model.state();
     this.volumes = volumes;
@@ -179,6 +183,7 @@ final class JointPlacement {
     }
     TaskRequirements needs = model.prepare(requests.getFirst());
     return !VolumeUse.usesVolumes(needs.spec())
+        && HostPathHistory.writtenPaths(needs.spec()).isEmpty()
         && model.candidates().stream()
                 .filter(node -> node.firstFailedFilter(needs) == null)
                 .limit(needed)
@@ -260,8 +265,11 @@ final class JointPlacement {
   private List<CandidateNode> choices(SlotRequest request) {
     work += model.candidates().size();
     List<CandidateNode> nodes = model.choices(request);
-    return switch (volumes.requirementOf(
-        request.volumes(), model.requirementsOf(request).constraints())) {
+    VolumeRequirement bound =
+        volumes.requirementOf(request.volumes(), model.requirementsOf(request).constraints());
+    return switch (hostPaths.narrow(bound, request.service(), request.spec())) {
+      case WithFiles files ->
+          nodes.stream().filter(it -> files.nodes().contains(it.node())).toList();
       case Blocked _ -> List.of();
       case OnNode required ->
           nodes.stream().filter(it -> it.node().id().equals(required.node().id())).toList();

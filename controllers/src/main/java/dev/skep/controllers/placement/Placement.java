@@ -10,12 +10,14 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.TaskLayout.Member;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
+import dev.skep.controllers.placement.VolumeRequirement.WithFiles;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -105,6 +107,7 @@ public record Placement(
     private final Instant now;
     private final int limit;
     private final VolumePlacement volumes;
+    private final HostPathPlacement hostPaths;
     private final QuotaPlacement quotas;
     private final PlacementModel model;
     private final List<Assignment> assignments = new ArrayList<>();
@@ -119,6 +122,7 @@ public record Placement(
       this.model = new PlacementModel(state, now);
       this.limit = limit;
       this.volumes = new VolumePlacement(state);
+      this.hostPaths = new HostPathPlacement(state);
       this.quotas = new QuotaPlacement(state);
     }
 
@@ -127,7 +131,7 @@ public record Placement(
       if (services.isEmpty()) {
         return new Placement(List.of(), List.of(), true);
       }
-      JointPlacement joint = new JointPlacement(model, volumes);
+      JointPlacement joint = new JointPlacement(model, volumes, hostPaths);
       for (Id service : joint.targetsFirst(services)) {
         if (assignments.size() >= limit || (joint.isExhausted() && !assignments.isEmpty())) {
           return new Placement(assignments, unschedulable, false);
@@ -410,10 +414,20 @@ public record Placement(
         if (assignments.size() >= limit) {
           break;
         }
-        switch (volumes.requirementOf(VolumeUse.of(state, task), requirements.constraints())) {
+        VolumeRequirement bound =
+            volumes.requirementOf(VolumeUse.of(state, task), requirements.constraints());
+        Optional<Reason> inUse = hostPaths.findPathInUse(task);
+        if (inUse.isPresent() && !(bound instanceof Blocked)) {
+          hold(task, inUse.get(), Obstacle.VOLUME_IN_USE);
+          continue;
+        }
+        switch (hostPaths.narrow(bound, task.service(), requirements.spec())) {
+          case WithFiles files -> placeWithFiles(task, files, requirements);
           case Blocked(Reason reason) -> hold(task, reason, Obstacle.VOLUME_UNAVAILABLE);
           case OnNode required -> placeOnVolumeNode(task, required, requirements);
-          case AnyNode any when !any.volumes().isEmpty() -> placeAndBind(task, any, requirements);
+          case AnyNode any
+              when !any.volumes().isEmpty() || !HostPathPins.keptPaths(state, task).isEmpty() ->
+              placeAndBind(task, any, requirements);
           case AnyNode _ ->
               previousNode(task, requirements)
                   .ifPresentOrElse(
@@ -450,12 +464,31 @@ public record Placement(
       }
     }
 
-    /** Selects the node for new volumes, preferably one that suits all services that share them. */
+    private void placeWithFiles(Task task, WithFiles files, TaskRequirements requirements) {
+      Optional<Reason> unsuitable =
+          UnschedulableReason.forFiles(files, model::candidate, requirements);
+      if (unsuitable.isPresent()) {
+        hold(task, unsuitable.get(), Obstacle.VOLUME_UNAVAILABLE);
+        return;
+      }
+      List<CandidateNode> nodes = files.nodes().stream().map(model::candidate).toList();
+      List<CandidateNode> preferred =
+          previousNode(task, requirements).filter(nodes::contains).map(List::of).orElse(nodes);
+      placeAndBind(task, new AnyNode(files.volumes(), List.of()), preferred, requirements);
+    }
+
     private void placeAndBind(Task task, AnyNode any, TaskRequirements requirements) {
+      placeAndBind(task, any, candidatesFor(task, requirements), requirements);
+    }
+
+    /** Selects the node for new volumes, preferably one that suits all services that share them. */
+    private void placeAndBind(
+        Task task, AnyNode any, List<CandidateNode> nodes, TaskRequirements requirements) {
       List<CandidateNode> feasible = new ArrayList<>();
       List<Reason> occupied = new ArrayList<>();
       for (CandidateNode node :
-          CandidateNode.feasible(candidatesFor(task, requirements), requirements)) {
+          hostPaths.preferStack(
+              task, requirements.spec(), CandidateNode.feasible(nodes, requirements))) {
         VolumeCopies.findIncompleteCopy(node.node(), any.volumes())
             .ifPresentOrElse(occupied::add, () -> feasible.add(node));
       }
@@ -499,6 +532,7 @@ public record Placement(
         Task task, CandidateNode node, List<String> names, TaskRequirements requirements) {
       model.assign(SlotRequest.of(state, task, requirements.spec()), node, requirements);
       volumes.recordAssignment(task, node.node(), names);
+      hostPaths.recordAssignment(task, node.node());
       assignments.add(new Assignment(task, node.node(), names));
     }
 

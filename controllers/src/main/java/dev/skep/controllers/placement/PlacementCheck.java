@@ -12,6 +12,7 @@ import dev.skep.controllers.placement.PlacementTerms.Purpose;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
+import dev.skep.controllers.placement.VolumeRequirement.WithFiles;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -174,7 +175,8 @@ public final class PlacementCheck {
 
   /** Returns whether the replacement of a task is confined to the known node of its volume. */
   public boolean hasVolumeNode(Task task) {
-    return volumeRequirement(task) instanceof OnNode;
+    VolumeRequirement requirement = volumeRequirement(task);
+    return requirement instanceof OnNode || requirement instanceof WithFiles;
   }
 
   /**
@@ -196,8 +198,12 @@ public final class PlacementCheck {
 
   VolumeRequirement volumeRequirement(Task task) {
     ServiceSpec spec = requirements.spec();
-    return volumes.requirementOf(
-        VolumeUse.of(service, spec, spec.mode(), task.slot()), requirements.constraints());
+    return new HostPathPlacement(state)
+        .narrow(
+            volumes.requirementOf(
+                VolumeUse.of(service, spec, spec.mode(), task.slot()), requirements.constraints()),
+            service,
+            spec);
   }
 
   private Optional<Reason> findReason(
@@ -208,6 +214,7 @@ public final class PlacementCheck {
     return switch (volumeRequirement(task)) {
       case Blocked(Reason reason) -> Optional.of(reason);
       case OnNode required -> UnschedulableReason.forVolume(state, required, toCandidate, needs);
+      case WithFiles files -> UnschedulableReason.forFiles(files, toCandidate, needs);
       case AnyNode _ ->
           cache.computeIfAbsent(
               Optional.ofNullable(task.slotNode()), node -> findReason(node, needs, toCandidate));

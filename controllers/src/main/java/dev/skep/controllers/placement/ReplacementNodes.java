@@ -8,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
+import dev.skep.controllers.placement.VolumeRequirement.WithFiles;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +38,13 @@ public final class ReplacementNodes {
       switch (check.volumeRequirement(task)) {
         case Blocked _ -> {}
         case OnNode required -> selected.add(required.node().id());
+        case WithFiles files ->
+            selected.add(
+                files.nodes().stream()
+                    .map(Node::id)
+                    .filter(id -> id.equals(task.node()))
+                    .findFirst()
+                    .orElse(files.nodes().getFirst().id()));
         case AnyNode _ -> {
           // The replacement does not return to a node that has disk pressure.
           Optional.ofNullable(task.slotNode())

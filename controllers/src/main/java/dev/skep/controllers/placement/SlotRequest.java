@@ -1,10 +1,12 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.HostPathUse;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A task that needs a node. It does not have to exist yet.
  *
  * @param spec the {@link SchedulingSpec} of the revision
- * @param fixed whether the task has no choice of node, because it is global or has a bound volume
+ * @param fixed whether the task has no choice of node, because it is global or pinned
  */
 record SlotRequest(
     Id service, SlotKey slot, Id revision, ServiceSpec spec, boolean fixed, boolean canary) {
@@ -44,13 +46,15 @@ record SlotRequest(
         Task.pending(revision, service, revision, slot, TaskState.RUNNING).withCanary(canary));
   }
 
-  /** Returns the node of a global task or of a task's bound volume, or null if there is none. */
+  /** Returns the node of a global task or of a pinned task's data, or null if there is none. */
   static @Nullable Id fixedNode(ClusterState state, Task task) {
     if (task.slotNode() != null) {
       return task.slotNode();
     }
     List<Volume> volumes = VolumeUse.bindings(state, task);
-    return volumes.isEmpty() ? null : volumes.getFirst().node();
+    return volumes.isEmpty()
+        ? HostPathPins.find(state, task).map(HostPathUse::node).orElse(null)
+        : volumes.getFirst().node();
   }
 
   List<VolumeUse> volumes() {

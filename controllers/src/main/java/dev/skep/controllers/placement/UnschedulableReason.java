@@ -85,6 +85,18 @@ final class UnschedulableReason {
                 other -> toCandidate.apply(other).firstFailedFilter(requirements) == null));
   }
 
+  /** Returns why no node that has a task's files can run the task, or empty if one can. */
+  static Optional<Reason> forFiles(
+      VolumeRequirement.WithFiles required,
+      Function<Node, CandidateNode> toCandidate,
+      TaskRequirements requirements) {
+    List<Optional<Reason>> causes =
+        required.nodes().stream().map(it -> forNode(toCandidate.apply(it), requirements)).toList();
+    return causes.contains(Optional.<Reason>empty())
+        ? Optional.empty()
+        : causes.getFirst().map(required.explain());
+  }
+
   /**
    * Returns why a node cannot run the task, worded to follow the node's name, or empty if it can.
    */

@@ -107,7 +107,7 @@ public final class VolumeWaitReasons {
     return ReasonCode.VOLUME_AMBIGUOUS.of(volume, hostnames(nodes), hostnames(released));
   }
 
-  private static String hostnames(List<Node> nodes) {
+  static String hostnames(List<Node> nodes) {
     String names =
         nodes.stream()
             .map(node -> node.meta().name())

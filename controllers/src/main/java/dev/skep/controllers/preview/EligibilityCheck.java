@@ -14,6 +14,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
@@ -195,8 +196,10 @@ public final class EligibilityCheck {
 
   /** A related service is reported only if it runs, and a rule leaves it without a node. */
   private boolean isReported(Id service, boolean suspect, Reason reason) {
-    if (reason.has(ReasonCode.AFFINITY_MISMATCH)
-        && followsPinnedTask(spec(service), new HashSet<>())) {
+    // The nodes inspect a new host path only after the commit.
+    if (reason.is(ReasonCode.HOST_PATH_NOT_INSPECTED)
+        || (reason.has(ReasonCode.AFFINITY_MISMATCH)
+            && followsPinnedTask(spec(service), new HashSet<>()))) {
       return false;
     }
     return suspect || (isRunning(service) && reason.has(ReasonCode.ANTI_AFFINITY_CONFLICT));
@@ -306,8 +309,9 @@ public final class EligibilityCheck {
   }
 
   private static boolean hasVolumes(ServiceSpec spec) {
-    return spec.task().container().mounts().stream()
-        .anyMatch(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME);
+    return !HostPathHistory.writtenPaths(spec).isEmpty()
+        || spec.task().container().mounts().stream()
+            .anyMatch(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME);
   }
 
   /** Replaces the tasks of the suspects with pending tasks, and runs the scheduler. */
@@ -329,7 +333,7 @@ public final class EligibilityCheck {
         .flatMap(services -> services)
         .distinct()
         .flatMap(after::tasksOfService)
-        .forEach(task -> mutations.add(new Mutation.Delete(Kind.TASK, task.id())));
+        .forEach(task -> mutations.addAll(remove(after, task)));
     probed.stream()
         .flatMap(service -> after.service(service).stream())
         .forEach(service -> addPendingTasks(service, mutations));
@@ -349,6 +353,15 @@ public final class EligibilityCheck {
             new Finding(spec(it.getKey()).name(), isRunning(it.getKey()), it.getValue().message()))
         .sorted(Comparator.comparing(Finding::service))
         .toList();
+  }
+
+  /** A task that shows where the files of a bind mount are only ends. */
+  private static List<Mutation> remove(ClusterState state, Task task) {
+    return HostPathHistory.isOnlyRecord(state, task)
+        ? List.of(
+            new Mutation.SetDesiredState(task.id(), TaskState.REMOVE),
+            new Mutation.ReportTask(task.id(), null, Task.Status.of(TaskState.ORPHANED, "")))
+        : List.of(new Mutation.Delete(Kind.TASK, task.id()));
   }
 
   private boolean mayReleaseCapacity(Id service) {

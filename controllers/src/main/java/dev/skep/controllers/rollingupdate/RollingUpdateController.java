@@ -158,11 +158,11 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     UpdateStatus current = stored.orElse(initial);
     if (current.isPaused()) {
       return slots.service().hasPausedUpdate()
-          ? steps.stayPaused(Rollout.of(slots, current))
+          ? steps.stayPaused(Rollout.of(view.state(), slots, current))
           : steps.resume(current);
     }
     UpdateStatus status = current.isInProgress() ? current : initial;
-    Rollout rollout = Rollout.of(slots, status);
+    Rollout rollout = Rollout.of(view.state(), slots, status);
     int outdated = rollout.outdated().size();
     if (outdated == 0 && (stored.isEmpty() || !current.isInProgress())) {
       return steps.stopSuperseded(
@@ -171,7 +171,8 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     if (!slots.gate().isOpen()) {
       return steps.stopSuperseded(rollout, slots.gate().reason());
     }
-    Rollout counted = status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout;
+    Rollout counted =
+        status.slots() == 0 ? Rollout.of(view.state(), slots, status.withSlots(outdated)) : rollout;
     return steps.advance(counted, PullPhase.of(counted, view, placement, now));
   }
 

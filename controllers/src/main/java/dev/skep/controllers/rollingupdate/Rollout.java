@@ -8,6 +8,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -45,7 +46,7 @@ record Rollout(
     List<Slot> slots,
     Set<SlotKey> unavailable) {
 
-  static Rollout of(ServiceSlots service, UpdateStatus status) {
+  static Rollout of(ClusterState state, ServiceSlots service, UpdateStatus status) {
     List<Slot> slots = service.inUse().stream().filter(slot -> !slot.awaitsNode()).toList();
     Set<SlotKey> unavailable =
         slots.stream().map(Slot::key).filter(SlotKey::isNode).collect(Collectors.toSet());
@@ -56,7 +57,12 @@ record Rollout(
           .forEach(node -> unavailable.remove(SlotKey.forNode(node.id())));
     }
     return new Rollout(
-        service, status, EffectivePolicy.of(service.spec(), status), slots, unavailable);
+        service,
+        status,
+        EffectivePolicy.forHostPaths(
+            EffectivePolicy.of(service.spec(), status), state, service.service().id()),
+        slots,
+        unavailable);
   }
 
   private RolloutAttempts attempts() {

@@ -65,6 +65,7 @@ record JobRun(ServiceSlots slots) {
                     false,
                     false,
                     placed.volume(),
+                    placed.hostPath(),
                     false)
                 : placed)
         .toList();

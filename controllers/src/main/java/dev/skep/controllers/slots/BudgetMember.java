@@ -1,11 +1,13 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.HostPathUse;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
@@ -110,6 +112,7 @@ public record BudgetMember(Service service, Slot slot) {
         .or(() ->
             task.flatMap(it -> VolumeUse.bindings(state, it).stream().findFirst())
                 .map(Volume::node))
+        .or(() -> task.flatMap(it -> HostPathPins.find(state, it)).map(HostPathUse::node))
         .flatMap(state::node);
   }
 

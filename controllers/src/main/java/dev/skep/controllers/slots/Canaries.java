@@ -10,6 +10,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.Phase;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import java.util.Comparator;
 import java.util.List;
@@ -64,8 +65,9 @@ public final class Canaries {
    *
    * @param newestOld the newest one that differs from the current spec
    * @param includesNew whether one is equivalent to the current spec
+   * @param pinned whether a bind mount pins the replica
    */
-  private record Proven(Optional<ServiceRevision> newestOld, boolean includesNew) {
+  private record Proven(Optional<ServiceRevision> newestOld, boolean includesNew, boolean pinned) {
     static Proven of(ClusterState state, Service service, ServiceSpec spec) {
       Set<Id> equivalent = RolloutAttempts.equivalentRevisions(state, service.id(), spec);
       List<Id> proven =
@@ -79,10 +81,14 @@ public final class Canaries {
               .filter(revision -> !equivalent.contains(revision))
               .flatMap(revision -> state.serviceRevision(revision).stream())
               .max(Comparator.comparingLong(ServiceRevision::number)),
-          proven.stream().anyMatch(equivalent::contains));
+          proven.stream().anyMatch(equivalent::contains),
+          !HostPathPins.keptPaths(state, service.id(), spec).isEmpty());
     }
 
     Optional<String> findObstacle(ServiceSpec spec) {
+      if (pinned) {
+        return Optional.of("the replica is pinned to a bind mount");
+      }
       return includesNew
           ? Optional.of("a replica already has the new spec")
           : newestOld.flatMap(old -> findRouteObstacle(old.spec(), spec));

@@ -1,9 +1,12 @@
 package dev.skep.controllers.slots;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,20 @@ public final class EffectivePolicy {
   public static UpdatePolicy of(ServiceSpec spec, @Nullable UpdateStatus status) {
     UpdatePolicy policy = spec.policyFor(status);
     return policy.order() == Order.START_FIRST && VolumeUse.hasExclusiveVolumes(spec)
+        ? new UpdatePolicy(
+            policy.parallelism(),
+            policy.delay(),
+            policy.onFailure(),
+            policy.monitor(),
+            policy.maxFailureRatio(),
+            Order.STOP_FIRST)
+        : policy;
+  }
+
+  /** Returns a policy with the order {@code stop-first} if a bind mount pins the service. */
+  public static UpdatePolicy forHostPaths(UpdatePolicy policy, ClusterState state, Id service) {
+    return policy.order() == Order.START_FIRST
+            && !HostPathPins.keptPaths(state, service, state.spec(service).orElseThrow()).isEmpty()
         ? new UpdatePolicy(
             policy.parallelism(),
             policy.delay(),

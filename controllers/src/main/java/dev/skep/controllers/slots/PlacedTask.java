@@ -1,6 +1,7 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.HostPathUse;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -8,6 +9,7 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.Switchovers;
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *     have moved
  * @param volume the binding that confines the task; empty if there is none, or if the task is
  *     unassigned or has terminated
+ * @param hostPath the use of a host path that confines the task to its present node; empty if there
+ *     is none, or if the task is unassigned or has terminated
  * @param finishesFirst whether the task performs {@linkplain OneTimeWork one-time work} that may
  *     have begun on a node that is not lost. Only the restart controller evicts it, after the drain
  *     timeout.
@@ -39,6 +43,7 @@ public record PlacedTask(
     boolean outlastsDrain,
     boolean awaitsHandover,
     Optional<VolumeStatus> volume,
+    Optional<HostPathUse> hostPath,
     boolean finishesFirst) {
 
   /** Returns the task together with its node in the given state. */
@@ -50,9 +55,16 @@ public record PlacedTask(
             && !node.get().isDown()
             && task.state() == TaskState.RUNNING;
     Optional<VolumeStatus> volume = VolumeStatus.of(task, state);
+    Optional<HostPathUse> hostPath =
+        task.occupiesNode()
+            ? HostPathPins.find(state, task).filter(pin -> pin.node().equals(task.node()))
+            : Optional.empty();
     // The replacement of a pinned task cannot start on another node.
     boolean outlastsDrain =
-        runsOnDrainedNode && volume.isEmpty() && startsFirst(task.service(), state);
+        runsOnDrainedNode
+            && volume.isEmpty()
+            && hostPath.isEmpty()
+            && startsFirst(task.service(), state);
     boolean finishesFirst =
         task.shouldRun()
             && task.desired() != TaskState.READY
@@ -74,7 +86,13 @@ public record PlacedTask(
             && volume.filter(VolumeStatus::displaced).isEmpty()
             && DisruptionBudget.covers(state, task.service());
     return new PlacedTask(
-        task, node, outlastsDrain && !finishesFirst, awaitsHandover, volume, finishesFirst);
+        task,
+        node,
+        outlastsDrain && !finishesFirst,
+        awaitsHandover,
+        volume,
+        hostPath,
+        finishesFirst);
   }
 
   /** Returns how long hooks can delay the stop signal of a task that is stopping, or else zero. */
@@ -129,10 +147,12 @@ public record PlacedTask(
         : isStoppedByShutdown() || isOnLostNode();
   }
 
-  /** Returns whether the task occupies a node to which its volume is bound. */
+  /** Returns whether the task occupies a node to which a volume or a bind mount pins it. */
   public boolean isOnVolumeNode() {
     return node.isPresent()
-        && volume.filter(status -> node.get().id().equals(status.volume().node())).isPresent();
+        && volume
+            .map(status -> node.get().id().equals(status.volume().node()))
+            .orElse(hostPath.isPresent());
   }
 
   /** Returns whether the task's volume is being moved, is held, or is bound to another node. */

@@ -107,6 +107,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   private boolean canOverlap() {
     return evicted.task().slotNode() == null
+        && evicted.hostPath().isEmpty()
         && evicted.volume().isEmpty()
         && EffectivePolicy.of(slot.spec(), slot.service().update()).order() == Order.START_FIRST
         && evicted.task().state() == TaskState.RUNNING;

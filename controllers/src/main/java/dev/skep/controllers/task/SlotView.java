@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -14,6 +15,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.HostPaths;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.VolumeWaitReasons;
 import dev.skep.controllers.slots.DependencyGate;
@@ -153,13 +155,7 @@ public record SlotView(
             .filter(spec -> EffectivePolicy.of(spec, service.update()).order() == Order.START_FIRST)
             .isPresent(),
         newestDesired.flatMap(placed -> state.waitReason(placed.task().id())),
-        newestDesired
-            .filter(PlacedTask::waitsForVolumeNode)
-            .map(placed ->
-                VolumeWaitReasons.nodeDown(
-                    state,
-                    placed.volume().orElseThrow().volume().name(),
-                    placed.node().orElseThrow())),
+        newestDesired.filter(PlacedTask::waitsForVolumeNode).map(placed -> nodeDown(state, placed)),
         slot.tasks().stream()
             .map(it -> PlacedTask.preStopTimeout(it.task(), state))
             .reduce(Duration.ZERO, Duration::plus),
@@ -167,6 +163,21 @@ public record SlotView(
         OneTimeWork.isPerformedBy(state, service.id()),
         newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)),
         newestDesired.flatMap(placed -> LastReplica.deadline(state, placed)));
+  }
+
+  private static Reason nodeDown(ClusterState state, PlacedTask placed) {
+    Task task = placed.task();
+    return placed
+        .volume()
+        .map(it ->
+            VolumeWaitReasons.nodeDown(state, it.volume().name(), placed.node().orElseThrow()))
+        .orElseGet(() ->
+            HostPaths.unavailable(
+                state,
+                task.service(),
+                state.spec(task.service()).orElseThrow(),
+                placed.hostPath().orElseThrow(),
+                ReasonCode.NODE_DOWN.of("")));
   }
 
   /** Only an open gate lets a new spec replace a task that has run. */

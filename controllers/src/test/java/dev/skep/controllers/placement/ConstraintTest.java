@@ -46,7 +46,8 @@ class ConstraintTest {
                 current.featureLevel(),
                 null,
                 0,
-                Map.of()));
+                Map.of(),
+                null));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

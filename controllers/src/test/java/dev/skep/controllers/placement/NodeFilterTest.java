@@ -292,7 +292,8 @@ class NodeFilterTest {
             current.featureLevel(),
             null,
             0,
-            Map.of()));
+            Map.of(),
+            null));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

@@ -240,7 +240,8 @@ class ConstraintEnforcementControllerTest {
         current.featureLevel(),
         null,
         0,
-        Map.of());
+        Map.of(),
+        null);
   }
 
   @Test

@@ -375,7 +375,7 @@ class FailoverControllerTest {
   }
 
   @Test
-  void startsAlthoughTheServiceWritesToAHostPath() {
+  void isRefusedIfTheServiceWritesToAHostPath() {
     fixture.updateService(
         "db",
         SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/logs", "/logs", false)),
@@ -383,6 +383,7 @@ class FailoverControllerTest {
 
     db.setState("a", Node.State.DOWN);
 
-    assertThat(db.status()).isEqualTo("fencing");
+    assertThat(db.status())
+        .contains("refused because service db writes to the host path /srv/logs");
   }
 }

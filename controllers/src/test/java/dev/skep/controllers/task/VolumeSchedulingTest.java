@@ -519,10 +519,10 @@ class VolumeSchedulingTest {
   }
 
   @Test
-  void taskWithABindMountPrefersItsPreviousNodeButIsNotConfinedToIt() {
+  void taskWithAReadOnlyBindMountPrefersItsPreviousNodeButIsNotConfinedToIt() {
     fixture
         .service("other", 2, constraints("node.hostname == b"))
-        .service("web", 1, mount(Mount.of(Mount.Type.BIND, "/srv", "/srv", false)))
+        .service("web", 1, mount(Mount.of(Mount.Type.BIND, "/srv", "/srv", true)))
         .tasks("web", "1 failed@b");
     cluster.settleAfter(Duration.ofMinutes(1));
     assertThat(cluster.running("web")).containsExactly("1@b");

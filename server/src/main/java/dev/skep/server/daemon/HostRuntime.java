@@ -211,7 +211,8 @@ record HostRuntime(
         FeatureLevel.supported(),
         null,
         jvm.maxMemory(),
-        Map.of());
+        Map.of(),
+        null);
   }
 
   /**

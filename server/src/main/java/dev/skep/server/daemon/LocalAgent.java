@@ -583,6 +583,7 @@ final class LocalAgent implements NodeAgent {
       case SessionMessage.LaggingNodes(var nodes) -> dataPlane.setLaggingNodes(nodes);
       case SessionMessage.AssignedVolumes(var volumes) -> agent.assignVolumes(volumes);
       case SessionMessage.AssignedHooks(var assigned) -> hooks.ifPresent(it -> it.assign(assigned));
+      case SessionMessage.HostPathRequest request -> agent.inspectHostPaths(request);
       case UnusedImages images -> agent.onUnusedImages(images);
       case SessionMessage.ImageFetchResult result -> agent.onImageFetched(result);
       case SessionMessage.ImageFetchStatus status -> agent.onImageFetchStatus(status);

@@ -146,23 +146,22 @@ class CliProjectFilesTest {
   }
 
   @Test
-  void warnsAboutWritableHostPathsOfServicesThatCanMove() throws IOException {
+  void warnsAboutWritableHostPathsOfSeveralReplicas() throws IOException {
     cli.write(
         FILE,
         """
         services:
-          db: {image: a, volumes: ['/srv/ro:/r:ro', '/srv/db:/d']}
-          fixed: {image: a, volumes: ['/srv/a:/d'], deploy: {placement: {constraints: [node.role==manager]}}}
+          db: {image: a, volumes: ['/srv/ro:/r:ro', '/srv/db:/d'], deploy: {replicas: 2}}
+          fixed: {image: a, volumes: ['/srv/a:/d'], deploy: {replicas: 2, placement: {constraints: [node.role==manager]}}}
           agent: {image: a, volumes: ['/srv/b:/d'], deploy: {mode: global}}
           pinned: {image: a, volumes: ['/srv/c:/c', 'data:/d']}
-          proxy: {image: a, volumes: ['/var/run/docker.sock:/s', '/etc/localtime:/etc/localtime']}
+          proxy: {image: a, volumes: ['/var/run/docker.sock:/s', '/etc/localtime:/etc/localtime'], scale: 2}
         volumes: {data: {}}
         """);
 
     assertThat(cli.skep("apply", "--dry-run", "-f", FILE).err())
-        .containsOnlyOnce("can write to the host path")
-        .contains(FILE + ":2:45: warning: service shop_db can write to the host path /srv/db");
-    assertThat(cli.skep("stack", "deploy", "-c", FILE, "shop").err()).doesNotContain("host path");
+        .containsOnlyOnce("on whichever node they run")
+        .contains("service shop_db runs several tasks, which write to /srv/db");
   }
 
   @Test

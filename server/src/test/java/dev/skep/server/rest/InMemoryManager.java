@@ -11,6 +11,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.FloatingAddressStatus;
+import dev.skep.api.model.HostPathInventory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.RolloutOutcome;
@@ -23,6 +24,7 @@ import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.HostPathFindings;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Transaction;
@@ -86,6 +88,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -396,7 +399,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         FeatureLevel.supported(),
         null,
         0,
-        Map.of());
+        Map.of(),
+        null);
   }
 
   @Override
@@ -657,8 +661,23 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     return new Observations.NodeObservation(forever, true, "10.0.0.1", host(name), 0);
   }
 
+  /** Reports an empty directory at each host path that the nodes must inspect. */
+  private void inspectHostPaths(ClusterState state) {
+    Map<String, HostPathInventory.Finding> paths = new HashMap<>();
+    HostPathFindings.requestedPaths(state)
+        .forEach(
+            path -> paths.put(path, HostPathInventory.Finding.of(HostPathInventory.Content.EMPTY)));
+    HostPathInventory inventory = new HostPathInventory(paths);
+    observations.forEach((node, seen) -> {
+      if (!paths.isEmpty() && !inventory.equals(seen.description().hostPaths())) {
+        observe(node, seen.withDescription(seen.description().withHostPaths(inventory)));
+      }
+    });
+  }
+
   private void committed(CommitResult committed) {
     driver.onCommit(committed);
+    inspectHostPaths(committed.state());
     simulateAgents(
         committed.changes().stream()
             .flatMap(change -> change.resource() instanceof Task task ? Stream.of(task) : null));

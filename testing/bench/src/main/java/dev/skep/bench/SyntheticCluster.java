@@ -112,7 +112,8 @@ final class SyntheticCluster {
             FeatureLevel.supported(),
             null,
             0,
-            Map.of());
+            Map.of(),
+            null);
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

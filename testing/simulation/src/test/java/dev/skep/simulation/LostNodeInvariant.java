@@ -5,6 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
@@ -104,7 +105,7 @@ final class LostNodeInvariant implements Invariant {
           state
               .tasksOnNode(node)
               .filter(Task::occupiesNode)
-              .filter(task -> VolumeUse.of(state, task).isEmpty())
+              .filter(task -> VolumeUse.of(state, task).isEmpty() && !writesToHost(state, task))
               .findFirst();
       if (occupying.isPresent() && eventQueue.millis() - since > orphanTimeout) {
         throw new InvariantViolation(
@@ -112,6 +113,12 @@ final class LostNodeInvariant implements Invariant {
             TraceFormatter.describe(occupying.get()));
       }
     });
+  }
+
+  private static boolean writesToHost(ClusterState state, Task task) {
+    return !HostPathHistory.writtenPaths(
+            state.serviceRevision(task.revision()).orElseThrow().spec())
+        .isEmpty();
   }
 
   private static Optional<Task> findRemaining(ClusterState state, Id node) {
@@ -123,7 +130,8 @@ final class LostNodeInvariant implements Invariant {
         .filter(task -> !PlacedTask.of(task, state).awaitsHandover())
         .filter(task ->
             PlacedTask.of(task, state).isOnDrainedNode()
-                || !VolumeInvariant.isPinnedToItsNode(task, state))
+                || !(VolumeInvariant.isPinnedToItsNode(task, state)
+                    || PlacedTask.of(task, state).hostPath().isPresent()))
         .findFirst();
   }
 }

@@ -357,6 +357,7 @@ final class SimDispatcher {
             known
                 .description()
                 .withVolumes(host.engine().inventory())
+                .withHostPaths(host.hostPaths().inventory())
                 .withNetwork(host.description().network())
                 .withDiskPressure(host.description().diskPressure()))
         .orElse(known.description());

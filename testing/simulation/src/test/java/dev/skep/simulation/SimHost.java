@@ -20,6 +20,7 @@ final class SimHost {
   private Node.Description description;
   private final SimEngine engine;
   private final SimWatchdog watchdog;
+  private final SimHostPaths hostPaths = new SimHostPaths();
   private Id node;
   private final TreeMap<Id, AssignedTask> cache = new TreeMap<>();
   private boolean member;
@@ -74,6 +75,10 @@ final class SimHost {
 
   SimEngine engine() {
     return engine;
+  }
+
+  SimHostPaths hostPaths() {
+    return hostPaths;
   }
 
   SimWatchdog watchdog() {

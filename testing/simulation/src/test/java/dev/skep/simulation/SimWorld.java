@@ -150,7 +150,8 @@ final class SimWorld {
         FeatureLevel.supported(),
         null,
         0,
-        Map.of());
+        Map.of(),
+        null);
   }
 
   private void initialize() {

@@ -10,6 +10,7 @@ import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
@@ -77,6 +78,7 @@ final class UpdateAvailabilityInvariant implements Invariant {
     Service service = planned.service(task.service()).orElseThrow();
     if (startsFirst(spec, service)
         && VolumeInvariant.pinnedMount(task, planned).isEmpty()
+        && HostPathPins.keptPaths(planned, task).isEmpty()
         && desiredTasks(slot, planned)
             .allMatch(other -> startsFirst(specOf(other, planned), service))) {
       throw new InvariantViolation(

@@ -54,6 +54,7 @@ final class VolumeInvariant implements Invariant {
   /** Returns a task's first mount with the slot number expanded. */
   static Optional<Mount> mountOf(List<Mount> mounts, int slot) {
     return mounts.stream()
+        .filter(mount -> mount.type() == Mount.Type.VOLUME)
         .findFirst()
         .filter(mount -> slot > 0 || !mount.source().contains(SpecGenerator.SLOT))
         .map(mount -> mount.withSource(mount.source().replace(SpecGenerator.SLOT, "" + slot)));

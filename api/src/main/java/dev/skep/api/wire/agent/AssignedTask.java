@@ -9,8 +9,10 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.state.HostPathFindings;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Map;
@@ -155,10 +157,21 @@ public record AssignedTask(
     return stackGroup.isEmpty() ? Stack.nameIn(serviceLabels) : stackGroup;
   }
 
-  /** Returns whether this task can write to a named volume that another task on its node mounts. */
+  /**
+   * Returns whether this task can write to a named volume that another task on its node mounts, or
+   * to the source of one of that task's writable bind mounts.
+   */
   public boolean writesToVolumeOf(AssignedTask other) {
     List<String> mounted = other.volumeNames(_ -> true).toList();
-    return volumeNames(mount -> !mount.readOnly()).anyMatch(mounted::contains);
+    return volumeNames(mount -> !mount.readOnly()).anyMatch(mounted::contains)
+        || writtenPaths().anyMatch(other.writtenPaths().toList()::contains);
+  }
+
+  private Stream<String> writtenPaths() {
+    return spec.container().mounts().stream()
+        .filter(mount -> mount.type() == ContainerSpec.Mount.Type.BIND && !mount.readOnly())
+        .map(mount -> Strings.normalizePath(mount.source()))
+        .filter(path -> !HostPathFindings.isSystemPath(path));
   }
 
   /** Returns the values of the task's templates. They do not change with the host's own name. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.HostPathInventory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure.Kind;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -51,6 +52,8 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.PullReport.class, name = "pull-report"),
   @Type(value = SessionMessage.NetworkReport.class, name = "network-report"),
   @Type(value = SessionMessage.VolumeReport.class, name = "volume-report"),
+  @Type(value = SessionMessage.HostPathRequest.class, name = "host-path-request"),
+  @Type(value = SessionMessage.HostPathReport.class, name = "host-path-report"),
   @Type(value = SessionMessage.DiskReport.class, name = "disk-report"),
   @Type(value = SessionMessage.AssignedVolumes.class, name = "assigned-volumes"),
   @Type(value = SessionMessage.EngineTunnelRequest.class, name = "engine-tunnel-request"),
@@ -191,6 +194,23 @@ public sealed interface SessionMessage {
 
   /** Sent by the agent at the start of a session and whenever the node's volumes change. */
   record VolumeReport(VolumeInventory volumes) implements SessionMessage {}
+
+  /**
+   * Sent by the leader at the start of a session and after each change, if the cluster has host
+   * paths to inspect. It replaces the previous message.
+   *
+   * @param paths the sources of the services' writable bind mounts
+   * @param known the paths in the node's stored report, which it keeps reporting if they have files
+   */
+  record HostPathRequest(List<String> paths, List<String> known) implements SessionMessage {
+    public HostPathRequest {
+      paths = Immutable.list(paths);
+      known = Immutable.list(known);
+    }
+  }
+
+  /** Sent by the agent after a {@link HostPathRequest}, and whenever its findings change. */
+  record HostPathReport(HostPathInventory hostPaths) implements SessionMessage {}
 
   /**
    * Sent by the agent when disk pressure begins, changes or ends.

@@ -10,15 +10,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param task the name of the slot, such as {@code web.2}, or of the service if it is global
  * @param volume the name of a volume that confines the slot to its current node, or empty
+ * @param hostPath the source of a bind mount that confines the slot to its current node, or empty
  * @param nodes the suitable nodes from best to worst, and then the rejected ones. Each part has at
  *     most {@link #MAX_NODES} entries, plus the slot's current node.
  * @param omittedNodes the number of nodes that are not listed
  */
-public record PlacementView(String task, String volume, List<Candidate> nodes, int omittedNodes) {
+public record PlacementView(
+    String task, String volume, String hostPath, List<Candidate> nodes, int omittedNodes) {
   /** Maximum number of suitable and of rejected nodes, so that the list fits on a screen. */
   public static final int MAX_NODES = 15;
 
   public PlacementView {
+    hostPath = Immutable.string(hostPath);
     nodes = Immutable.list(nodes);
   }
 

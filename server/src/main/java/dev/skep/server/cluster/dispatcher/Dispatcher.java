@@ -8,6 +8,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.HostPathFindings;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
@@ -221,7 +222,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void onCommit(CommitResult commit) {
-    if (commit.state().featureLevel() > announcedFeatureLevel) {
+    boolean finalized = commit.state().featureLevel() > announcedFeatureLevel;
+    if (finalized) {
       executor.execute(() -> announceSettings(store.state()));
     }
     if (commit.changes().stream().anyMatch(ProxySnapshot::isAffectedBy)) {
@@ -241,6 +243,14 @@ public final class Dispatcher implements AutoCloseable {
       sessions
           .all()
           .forEach(connection -> sessions.mark(connection.node(), NodeSession::markHooks));
+      sendTask.request();
+    }
+    if (finalized
+        || commit.changes().stream()
+            .anyMatch(it -> HostPathFindings.affectsRequest(it, commit.state()))) {
+      sessions
+          .all()
+          .forEach(connection -> sessions.mark(connection.node(), NodeSession::markHostPaths));
       sendTask.request();
     }
     commit.changes().forEach(change -> onChange(change, commit.state()));

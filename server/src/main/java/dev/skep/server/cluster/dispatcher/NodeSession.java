@@ -5,6 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.HostPathFindings;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.AssignedHook;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -70,6 +71,8 @@ final class NodeSession {
   private boolean proxyPending;
   private boolean volumesPending;
   private @Nullable List<AssignedVolume> sentVolumes;
+  private boolean hostPathsPending = true;
+  private @Nullable List<String> sentHostPaths;
   private boolean hooksPending = true;
   private @Nullable List<AssignedHook> sentHooks;
   private final HookAssignments hooks;
@@ -120,6 +123,7 @@ final class NodeSession {
     fullSyncPending = true;
     pullsPending = true;
     hooksPending = true;
+    hostPathsPending = true;
     changedTasks.clear();
   }
 
@@ -141,6 +145,17 @@ final class NodeSession {
   /** Records that the hooks of the node's floating addresses may have changed. */
   synchronized void markHooks() {
     hooksPending = true;
+  }
+
+  /** Records that the host paths that the node must inspect may have changed. */
+  synchronized void markHostPaths() {
+    hostPathsPending = true;
+  }
+
+  private synchronized boolean takeHostPaths() {
+    boolean due = hostPathsPending;
+    hostPathsPending = false;
+    return due;
   }
 
   private synchronized boolean takeHooks() {
@@ -174,6 +189,7 @@ final class NodeSession {
         || proxyPending
         || volumesPending
         || hooksPending
+        || hostPathsPending
         || payloadsPending
         || !changedTasks.isEmpty();
   }
@@ -220,6 +236,9 @@ final class NodeSession {
     if (takeHooks()) {
       sendHooks(state.get());
     }
+    if (takeHostPaths()) {
+      sendHostPaths(state.get());
+    }
     if (takePulls()) {
       sendPulls(state.get());
     }
@@ -252,6 +271,19 @@ final class NodeSession {
     if (state.featureLevel() > FeatureLevel.INITIAL && !assigned.equals(sentHooks)) {
       sentHooks = assigned;
       channel.send(new SessionMessage.AssignedHooks(assigned));
+    }
+  }
+
+  private void sendHostPaths(ClusterState state) {
+    List<String> paths = HostPathFindings.requestedPaths(state);
+    List<String> known =
+        state.node(node()).map(it -> it.description().hostPaths()).stream()
+            .flatMap(inventory -> inventory.paths().keySet().stream())
+            .toList();
+    boolean unused = sentHostPaths == null && paths.isEmpty() && known.isEmpty();
+    if (!unused && !paths.equals(sentHostPaths)) {
+      sentHostPaths = paths;
+      channel.send(new SessionMessage.HostPathRequest(paths, known));
     }
   }
 

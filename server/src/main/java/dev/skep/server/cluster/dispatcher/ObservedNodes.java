@@ -87,7 +87,11 @@ final class ObservedNodes {
     updateDescription(
         node,
         old ->
-            description.withVolumes(old.volumes()).withNetwork(old.network()).withTls(old.tls()));
+            description
+                .withVolumes(old.volumes())
+                .withHostPaths(old.hostPaths())
+                .withNetwork(old.network())
+                .withTls(old.tls()));
   }
 
   /**

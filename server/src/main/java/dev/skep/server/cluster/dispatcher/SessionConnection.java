@@ -109,6 +109,8 @@ public final class SessionConnection {
           dispatcher.onRequest(this, request);
       case SessionMessage.VolumeReport report when session.isPresent() ->
           dispatcher.onDescriptionUpdate(node(), old -> old.withVolumes(report.volumes()));
+      case SessionMessage.HostPathReport report when session.isPresent() ->
+          dispatcher.onDescriptionUpdate(node(), old -> old.withHostPaths(report.hostPaths()));
       case SessionMessage.DiskReport report when session.isPresent() ->
           dispatcher.onDescriptionUpdate(node(), old -> old.withDiskPressure(report.pressure()));
       case SessionMessage.NetworkReport report when session.isPresent() ->

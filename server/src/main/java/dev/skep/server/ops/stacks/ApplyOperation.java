@@ -165,9 +165,7 @@ public record ApplyOperation(
     AccessReview.checkDeclared(state, change.principal().access(), accepted.state());
     checkPolicies(accepted);
     try {
-      return new SecretDecryptor(state, change.cluster()::decryptString)
-          .decrypt(
-              dialect.followsDockerCompose() ? HostPathWarnings.addTo(accepted, state) : accepted);
+      return new SecretDecryptor(state, change.cluster()::decryptString).decrypt(accepted);
     } catch (RejectedException e) {
       throw located(accepted, e);
     }

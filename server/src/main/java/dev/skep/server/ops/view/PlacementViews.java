@@ -1,12 +1,14 @@
 package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.HostPathUse;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.SlotKey;
@@ -74,9 +76,11 @@ public final class PlacementViews {
     List<Task> tasks = state.tasksInSlot(service, slot).filter(Task::shouldRun).toList();
     Optional<Volume> volume =
         tasks.stream().flatMap(task -> VolumeUse.bindings(state, task).stream()).findFirst();
+    Optional<HostPathUse> hostPath = HostPathPins.of(state, service, spec).stream().findFirst();
     Optional<Id> home =
         volume
             .map(Volume::node)
+            .or(() -> hostPath.map(HostPathUse::node))
             .or(() -> tasks.stream().flatMap(task -> Stream.ofNullable(task.node())).findFirst());
     long suitable = verdicts.stream().filter(it -> it.rejection().isEmpty()).count();
     List<PlacementView.Candidate> nodes = new ArrayList<>();
@@ -99,6 +103,7 @@ public final class PlacementViews {
     return new PlacementView(
         global ? spec.name() : spec.name() + "." + slot,
         volume.map(Volume::name).orElse(""),
+        hostPath.map(HostPathUse::path).orElse(""),
         nodes,
         verdicts.size() - nodes.size());
   }

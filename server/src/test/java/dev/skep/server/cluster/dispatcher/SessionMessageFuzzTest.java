@@ -117,6 +117,8 @@ class SessionMessageFuzzTest implements FuzzTarget {
       case SessionMessage.DepartureNotice(var kind) -> nodes.recordDeparture(id, kind);
       case VolumeReport(var volumes) ->
           nodes.updateDescription(id, old -> old.withVolumes(volumes));
+      case SessionMessage.HostPathReport(var hostPaths) ->
+          nodes.updateDescription(id, old -> old.withHostPaths(hostPaths));
       case SessionMessage.DiskReport(var pressure) ->
           nodes.updateDescription(id, old -> old.withDiskPressure(pressure));
       case NetworkReport(var status) -> nodes.updateDescription(id, old -> old.withNetwork(status));

@@ -199,6 +199,7 @@ final class SimulatedFleetNode implements SessionAgent {
     if (!(response instanceof SessionMessage.RequestedPulls
         || response instanceof SessionMessage.AssignedVolumes
         || response instanceof SessionMessage.AssignedHooks
+        || response instanceof SessionMessage.HostPathRequest
         || response instanceof SessionMessage.LaggingNodes)) {
       throw new IllegalStateException("unexpected response");
     }

@@ -130,6 +130,7 @@ class WritersTest {
           "ServiceRevision.spec",
           "Service.review",
           "Service.routeFailures",
+          "Service.hostPaths",
           "Service.tag",
           "ServiceRevision.cause",
           "ServiceRevision.deployer",

@@ -505,6 +505,7 @@ public final class SessionClient implements AutoCloseable {
             RequestedPulls _,
             SessionMessage.AssignedVolumes _,
             SessionMessage.AssignedHooks _,
+            SessionMessage.HostPathRequest _,
             SessionMessage.LaggingNodes _,
             SessionMessage.ProxyUpdate _ ->
             agent.onResponse(message);
