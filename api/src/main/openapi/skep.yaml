@@ -541,6 +541,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/StackName"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
         - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
@@ -603,6 +604,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/StackName"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
         - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
@@ -721,6 +723,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
         - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
@@ -788,6 +791,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
       requestBody:
         required: true
         content:
@@ -890,6 +894,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
         - $ref: "#/components/parameters/IgnoreBudget"
       responses:
         "200":
@@ -1367,6 +1372,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/NodeRef"
         - $ref: "#/components/parameters/IgnoreBudget"
+        - $ref: "#/components/parameters/AbandonVolume"
         - name: force
           in: query
           description: Remove the node even if it is not down. Managers cannot be removed.
@@ -1417,6 +1423,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/NodeRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
       requestBody:
         required: true
         content:
@@ -1484,6 +1491,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ApplySetName"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
         - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
@@ -2544,6 +2552,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/GitSourceRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/AbandonVolume"
       responses:
         "200":
           description: The sync was requested.
@@ -3928,9 +3937,16 @@ components:
       in: query
       description: >-
         Commit a change that would otherwise fail with `force-required`, because it leaves a running service without an
-        eligible node, rolls back to a pushed image that no node has, prunes every stack of an apply set, discards or
-        abandons the data of a volume, or risks two writers.
+        eligible node, rolls back to a pushed image that no node has, prunes every stack of an apply set, discards data
+        of the volume in the path, or risks two writers, or because a safety check timed out.
       schema: { type: boolean, default: false }
+    AbandonVolume:
+      name: abandonVolume
+      in: query
+      description: >-
+        Commit a change that would otherwise fail with `abandon-required`, because services lose the data of this volume.
+        Repeat the parameter for each volume.
+      schema: { type: array, items: { type: string } }
     VolumeName:
       name: name
       in: path
@@ -5181,8 +5197,7 @@ components:
       properties:
         replace:
           type: boolean
-          description: Whether a move may delete a previous copy of the volume on its target. A forced request
-            may also delete another volume with that name.
+          description: Whether a move may delete a previous copy of the volume on its target.
         bytesPerSecond:
           type: integer
           format: int64
@@ -5197,14 +5212,14 @@ components:
     ErrorResponse:
       description: The body of an error response.
       type: object
-      required: [code, message, problems]
+      required: [code, message, problems, volumes]
       properties:
         code:
           type: string
           enum: [invalid, invalid-manifest, not-found, no-such-route, ambiguous, conflict, already-exists,
-            unsupported, rejected, force-required, unauthenticated, rate-limited, too-large, not-manager,
-            manager-unavailable, loading, membership, locked, no-quorum, node-unreachable, outcome-unknown,
-            timeout, compacted, internal]
+            unsupported, rejected, force-required, abandon-required, unauthenticated, rate-limited, too-large,
+            not-manager, manager-unavailable, loading, membership, locked, no-quorum, node-unreachable,
+            outcome-unknown, timeout, compacted, internal]
           description: |-
             A machine-readable error code. Allowed values:
 
@@ -5218,6 +5233,7 @@ components:
             - `unsupported`: Error code returned when the requested feature is not supported.
             - `rejected`: Error code returned when the request violates a cluster rule.
             - `force-required`: Error code returned when the request has a harmful consequence. The client can repeat it with the `force` query parameter.
+            - `abandon-required`: Error code returned when the request abandons the data of a volume. The client can repeat it with an `abandonVolume` query parameter for each of the `volumes`.
             - `unauthenticated`: Error code returned when a token is malformed, revoked, expired or from another cluster.
             - `rate-limited`: Error code returned when a client has too many failed authentications or connections.
             - `too-large`: Error code returned when the request body exceeds the daemon's size limit.
@@ -5240,6 +5256,11 @@ components:
           items:
             $ref: '#/components/schemas/ManifestProblem'
           description: The individual errors and their locations, if the code is `invalid-manifest`.
+        volumes:
+          type: array
+          items:
+            type: string
+          description: The volumes that the request must name, if the code is `abandon-required`.
     ExecRequest:
       description: A request to run an additional command in a task's container.
       type: object
@@ -6515,7 +6536,7 @@ components:
     NodeViewDetail:
       description: A node with the additional details returned by inspect.
       type: object
-      required: [node, trustRoot, issuer, removalBlockers, budgetMembers, floatingAddresses]
+      required: [node, trustRoot, issuer, removalBlockers, removalVolumes, budgetMembers, floatingAddresses]
       properties:
         node:
           $ref: '#/components/schemas/NodeView'
@@ -6532,8 +6553,12 @@ components:
           type: array
           items:
             type: string
-          description: The reasons why removing the node after a drain would abandon data, and therefore
-            requires force.
+          description: The reasons why removing the node after a drain would abandon data.
+        removalVolumes:
+          type: array
+          items:
+            type: string
+          description: The volumes with that data, which a removal must name.
         budgetMembers:
           type: array
           items:

@@ -40,7 +40,6 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.ApplySet;
-import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
@@ -112,8 +111,7 @@ public final class ApplySetAdmission {
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
     PayloadRollout.afterApply(state, tx);
     AbandonedVolumes.ofRenames(state, tx.servicesAfter(state))
-        .forEach(
-            message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
+        .forEach(loss -> tx.warn(AdmissionWarning.of(loss)));
     SourceRules.check(state, tx);
     FloatingAddressRules.check(state, tx);
     BackupRules.checkCount(state, tx);

@@ -77,11 +77,24 @@ public sealed interface Rejection {
    */
   record Temporary(String message) implements Rejection {}
 
-  /** The request has a harmful consequence that the user has not confirmed (HTTP 409). */
-  record ForceRequired(String message) implements Rejection {
+  /**
+   * The request has a harmful consequence that the user has not confirmed (HTTP 409).
+   *
+   * @param volumes the volumes that the request abandons without naming them
+   * @param advice how to confirm the request, such as {@code use --force}
+   */
+  record ForceRequired(String message, List<String> volumes, String advice) implements Rejection {
+    public ForceRequired {
+      volumes = List.copyOf(volumes);
+    }
+
+    public ForceRequired(String message) {
+      this(message, List.of(), Consent.of(true).advice());
+    }
+
     @Override
     public String hint() {
-      return "Nothing was changed. To make this change anyway, use --force.";
+      return "Nothing was changed. To make this change anyway, " + advice + ".";
     }
   }
 
@@ -139,15 +152,7 @@ public sealed interface Rejection {
 
   /** Rejects a request that is not forced if one of its warnings requires force. */
   static void requireForce(boolean force, List<AdmissionWarning> warnings) {
-    List<String> harms =
-        warnings.stream()
-            .filter(AdmissionWarning::requiresForce)
-            .map(AdmissionWarning::message)
-            .toList();
-    if (!force && !harms.isEmpty()) {
-      throw new RejectedException(
-          new ForceRequired(String.join("\n", AdmissionWarning.truncate(harms))));
-    }
+    Consent.of(force).require(warnings, Consent::advice);
   }
 
   /** Returns an exception that wraps a {@link NotFound} rejection. */

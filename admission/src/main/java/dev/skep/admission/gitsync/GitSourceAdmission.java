@@ -2,6 +2,7 @@ package dev.skep.admission.gitsync;
 
 import dev.skep.admission.applyset.SourceRules;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -13,6 +14,7 @@ import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
@@ -119,20 +121,32 @@ public final class GitSourceAdmission {
   /**
    * Requests that the current commit is applied, even if it has been attempted before.
    *
-   * @param force whether to confirm changes that would otherwise be rejected as harmful
+   * @param consent the harmful consequences that this one sync may have
    */
   public static AdmittedRequest sync(
-      ClusterState state, Request request, String ref, boolean force) {
+      ClusterState state, Request request, String ref, Consent consent) {
     GitSource source = find(state, ref);
     if (source.spec().suspend()) {
       throw Rejection.failedPrecondition(
           "Git source %1$s is suspended; run 'skep git resume %1$s'"
               .formatted(source.meta().name()));
     }
+    if (!consent.volumes().isEmpty() && state.featureLevel() < FeatureLevel.SYNC_ABANDONS_VOLUMES) {
+      throw Rejection.failedPrecondition(
+          "a sync can abandon a volume only from feature level %d"
+              .formatted(FeatureLevel.SYNC_ABANDONS_VOLUMES),
+          "Upgrade all nodes and run 'skep cluster finalize', or apply a checkout of the commit with 'skep apply -R -f DIR --set %s %s'."
+              .formatted(source.spec().set(), consent.flags()));
+    }
+    boolean force = consent.force();
     long generation = source.generation() + 1;
     TransactionBuilder tx = new TransactionBuilder(request, "git sync");
     tx.update(
-        source, source.withGeneration(generation).withForcedGeneration(force ? generation : 0));
+        source,
+        source
+            .withGeneration(generation)
+            .withForcedGeneration(force ? generation : 0)
+            .withAbandonedVolumes(consent.volumes().stream().sorted().toList()));
     return tx.event(
             source,
             EventReason.SYNC_REQUESTED,

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -85,10 +86,12 @@ public final class NodeRename {
         .activeSpecs()
         .flatMap(spec ->
             Stream.concat(
-                changedConstraints(spec, node, name), changedMounts(state, spec, node, name)))
-        .sorted()
-        .forEach(
-            message -> tx.warn(new AdmissionWarning(ChangeRisk.NODE_NAME_IN_USE, message, true)));
+                changedConstraints(spec, node, name)
+                    .map(message ->
+                        new AdmissionWarning(ChangeRisk.NODE_NAME_IN_USE, message, true)),
+                changedMounts(state, spec, node, name)))
+        .sorted(Comparator.comparing(AdmissionWarning::message))
+        .forEach(tx::warn);
     return tx.event(renamed, EventReason.NODE_UPDATED, "renamed from " + node.meta().name())
         .build();
   }
@@ -180,7 +183,24 @@ public final class NodeRename {
             .noneMatch(it -> it.contains(node.description().hostname()));
   }
 
-  private static Stream<String> changedMounts(
+  /** Returns the node's volumes that a mount can have created under the node's current name. */
+  private static List<String> volumesNamedAfter(Node node, Mount mount) {
+    if (mount.type() != Mount.Type.VOLUME
+        || !Placeholder.usesField(mount.source(), ".Node.Hostname")) {
+      return List.of();
+    }
+    String pattern =
+        Stream.of(mount.source().split("\\{\\{.*?}}", -1))
+            .map(Pattern::quote)
+            .collect(Collectors.joining(".*"));
+    return Stream.ofNullable(node.description().volumes())
+        .flatMap(volumes -> volumes.local().stream())
+        .filter(it -> it.contains(node.description().hostname()) && it.matches(pattern))
+        .sorted()
+        .toList();
+  }
+
+  private static Stream<AdmissionWarning> changedMounts(
       ClusterState state, ServiceSpec spec, Node node, String name) {
     // A task may have created a volume that the node has not reported yet.
     boolean hasTask =
@@ -197,7 +217,11 @@ public final class NodeRename {
                     mount.volumeOptions().values().stream())
                 .anyMatch(text -> Placeholder.usesField(text, ".Node.Hostname")))
         .map(mount ->
-            "the mount %s of service %s depends on the node's name, so a new task on this node would not find its data; first drain the node, and copy the data to the new name"
-                .formatted(mount.source(), spec.name()));
+            new AdmissionWarning(
+                ChangeRisk.NODE_NAME_IN_USE,
+                "the mount %s of service %s depends on the node's name, so a new task on this node would not find its data; first drain the node, and copy the data to the new name"
+                    .formatted(mount.source(), spec.name()),
+                true,
+                volumesNamedAfter(node, mount)));
   }
 }

@@ -264,8 +264,7 @@ public final class ServiceAdmission {
     checkNetworks(state, tx, previous);
     checkLoopbackPorts(state, tx, service, previous);
     AbandonedVolumes.ofRollback(state, service, previous)
-        .forEach(
-            message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
+        .forEach(loss -> tx.warn(AdmissionWarning.of(loss)));
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean replacesTasks = !previous.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(state, service, previous);

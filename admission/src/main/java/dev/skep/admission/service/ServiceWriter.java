@@ -81,8 +81,7 @@ public final class ServiceWriter {
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
     ReplacedFiles.warn(tx, current, spec);
     AbandonedVolumes.ofUpdate(state, service.id(), current, spec)
-        .forEach(
-            message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
+        .forEach(loss -> tx.warn(AdmissionWarning.of(loss)));
     Service revised =
         replacesTasks || resumesRollout(service, current, spec)
             ? service.startRollout(next)

@@ -11,6 +11,7 @@ import dev.skep.api.model.WritableFiles;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
+import dev.skep.api.volume.Abandonment;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -33,8 +34,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
     for (ServiceSpec next : specs) {
       state.serviceByName(next.name()).flatMap(live -> state.spec(live.id())).stream()
           .flatMap(live -> describeHiddenData(live, next, this::isFilled))
-          .forEach(
-              message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
+          .forEach(loss -> tx.warn(AdmissionWarning.of(loss)));
     }
     return specs.stream()
         .map(spec ->
@@ -49,7 +49,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
    * Docker Compose, such an edit keeps the data. {@link dev.skep.api.volume.AbandonedVolumes}
    * covers the removal of a writable mount.
    */
-  static Stream<String> describeHiddenData(
+  static Stream<Abandonment> describeHiddenData(
       ServiceSpec live, ServiceSpec next, Predicate<FileReference> isFilled) {
     return live.files()
         .filter(isFilled)
@@ -58,7 +58,8 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
                 .filter(file -> file.archive() && hides(file, volume, live))
                 .map(file ->
                     "service %s would get a separate copy of the project's files at %s; to keep its data, undo the change to the stack's mounts of that directory. Otherwise the data is lost to the service, and remains in volume %s"
-                        .formatted(next.name(), file.target(), volumeOf(volume))));
+                        .formatted(next.name(), file.target(), volumeOf(volume)))
+                .map(message -> new Abandonment(volumeOf(volume), message)));
   }
 
   private static boolean hides(FileReference file, FileReference volume, ServiceSpec live) {

@@ -333,7 +333,7 @@ public final class DataLossWarnings {
                 (node.id().equals(volume.node())
                         ? ofNodeRemoval(state, node, volume)
                         : ofOnlyGoodCopy(state, volume, node).or(() -> ofLostStandby(volume, node)))
-                    .stream());
+                    .map(it -> it.requiresForce() ? it.abandoning(volume.name()) : it).stream());
     Stream<AdmissionWarning> diverged =
         Stream.ofNullable(node.description().volumes())
             .flatMap(inventory -> inventory.local().stream())

@@ -24,6 +24,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.volume.AbandonedVolumes;
+import dev.skep.api.volume.Abandonment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -161,7 +162,10 @@ class VolumeWarningsTest {
   private List<String> harms(Mount current, Mount next) {
     ServiceSpec spec = AdmissionFixture.inStack("db", 1);
     return AbandonedVolumes.ofUpdate(
-        fixture.state(), Samples.id("db"), mount(current).apply(spec), mount(next).apply(spec));
+            fixture.state(), Samples.id("db"), mount(current).apply(spec), mount(next).apply(spec))
+        .stream()
+        .map(Abandonment::message)
+        .toList();
   }
 
   @Test

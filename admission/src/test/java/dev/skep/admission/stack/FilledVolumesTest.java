@@ -7,6 +7,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.Samples;
+import dev.skep.api.volume.Abandonment;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,9 @@ class FilledVolumesTest {
   }
 
   private static List<String> hidden(ServiceSpec live, ServiceSpec next) {
-    return FilledVolumes.describeHiddenData(live, next, DATA::equals).toList();
+    return FilledVolumes.describeHiddenData(live, next, DATA::equals)
+        .map(Abandonment::message)
+        .toList();
   }
 
   @Test

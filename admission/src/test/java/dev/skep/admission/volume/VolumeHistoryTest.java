@@ -132,7 +132,8 @@ class VolumeHistoryTest {
     hold("d", null, "data", staging);
     report("a", Node.State.DOWN);
 
-    String mount = "skep apply --force -f FILE  # first set 'name: %s' for the volume in FILE";
+    String mount =
+        "skep apply --abandon-volume data -f FILE  # first set 'name: %s' for the volume in FILE";
     String powerOff = "  # first power off node a";
     assertThat(copies())
         .containsExactly(

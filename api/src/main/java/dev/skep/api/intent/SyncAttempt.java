@@ -2,6 +2,7 @@ package dev.skep.api.intent;
 
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
+import java.util.Set;
 
 /**
  * The decision to apply a commit. It has no effect once the source has a later sync or generation,
@@ -36,5 +37,10 @@ public record SyncAttempt(GitSource source, String commit, boolean selfHeal) {
   /** Returns whether a user has confirmed harmful changes for this attempt. */
   public boolean isForced() {
     return isRequested() && source.forcedGeneration() == source.generation();
+  }
+
+  /** Returns the names of the volumes that a user has allowed this attempt to abandon. */
+  public Set<String> abandonedVolumes() {
+    return isRequested() ? Set.copyOf(source.abandonedVolumes()) : Set.of();
   }
 }

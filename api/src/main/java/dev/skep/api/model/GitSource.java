@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param generation starts at 1, and increases whenever the current commit must be applied again:
  *     when a user requests a sync, or the spec changes how commits are applied
  * @param forcedGeneration the last generation for which a user confirmed harmful changes, or 0
+ * @param abandonedVolumes the volumes that the sync of the current generation may abandon
  * @param pollRequests increases whenever the repository must be polled immediately
  * @param syncs the most recent syncs, oldest first and at most {@link #MAX_SYNCS}
  * @param error why the repository cannot be read, or null if the last poll succeeded
@@ -37,6 +38,7 @@ public record GitSource(
     GitSourceSpec spec,
     long generation,
     long forcedGeneration,
+    @SinceLevel(3) List<String> abandonedVolumes,
     long pollRequests,
     List<GitSync> syncs,
     @Nullable FetchError error,
@@ -59,6 +61,7 @@ public record GitSource(
   private static final String ACTOR_PREFIX = "git:";
 
   public GitSource {
+    abandonedVolumes = Immutable.list(abandonedVolumes);
     syncs = Immutable.list(syncs);
     drift = Immutable.list(drift);
     reported = Immutable.list(reported);
@@ -67,7 +70,7 @@ public record GitSource(
 
   /** Creates a source that has not synced yet. */
   public static GitSource of(Metadata meta, GitSourceSpec spec) {
-    return new GitSource(meta, spec, 1, 0, 0, List.of(), null, List.of(), List.of(), "");
+    return new GitSource(meta, spec, 1, 0, List.of(), 0, List.of(), null, List.of(), List.of(), "");
   }
 
   /** Returns a copy with another spec, which requests the poll or sync that the change needs. */
@@ -84,6 +87,7 @@ public record GitSource(
         ? this
         : changed
             .withGeneration(next.appliesLike(spec) ? generation : generation + 1)
+            .withAbandonedVolumes(next.appliesLike(spec) ? abandonedVolumes : List.of())
             .withPollRequests(pollRequests + 1);
   }
 

@@ -56,7 +56,7 @@ public record GitSync(
   public static final int MAX_LINES = 20;
 
   /** Maximum length of a message, change or problem, in characters. */
-  static final int MAX_LINE_LENGTH = 500;
+  public static final int MAX_LINE_LENGTH = 500;
 
   public GitSync {
     digest = Immutable.string(digest);

@@ -328,7 +328,7 @@ public enum ReasonCode {
   VOLUME_DIVERGED_COPY_AVAILABLE(
       "The unavailable volume has no standby copy, but a failover has left a copy that is newer than any snapshot.",
       "copy, node",
-      "check the older copy on node {node} with '{remedy1}'; to continue without the writes after the time in its name, power off any lost host, set \"name: {copy}\" for the volume in the stack file, and apply that file with --force[, {causes}]",
+      "check the older copy on node {node} with '{remedy1}'; to continue without the writes after the time in its name, power off any lost host, set \"name: {copy}\" for the volume in the stack file, and apply that file with the --abandon-volume flag that the apply asks for[, {causes}]",
       safe("skep volume inspect --pretty {copy}", "show the copy from before the failover")),
   VOLUME_RESTORABLE(
       "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one, and `backup` is set if a restore must name it.",

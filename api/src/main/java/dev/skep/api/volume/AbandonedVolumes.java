@@ -15,6 +15,7 @@ import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.ImageName;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -22,26 +23,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the bound volumes whose data a change takes from a service. Such a change requires
- * force, because the tasks would start with an empty or older volume and still be healthy, or would
+ * Describes the bound volumes whose data a change takes from a service. Such a change must name
+ * them, because the tasks would start with an empty or older volume and still be healthy, or would
  * stop and not start again.
  */
 public final class AbandonedVolumes {
   private AbandonedVolumes() {}
 
   /**
-   * Returns a message for each volume that a rollback abandons. Undoing the unfinished update that
-   * introduced a volume abandons nothing, because the service has never depended on it.
+   * Returns each volume that a rollback abandons. Undoing the unfinished update that introduced a
+   * volume abandons nothing, because the service has never depended on it.
    *
    * @param target the spec that {@link PreviousSpec} selects
    */
-  public static List<String> ofRollback(ClusterState state, Service service, ServiceSpec target) {
+  public static List<Abandonment> ofRollback(
+      ClusterState state, Service service, ServiceSpec target) {
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     ServiceRevision previous =
         Optional.ofNullable(service.previousRevision())
             .flatMap(state::serviceRevision)
             .orElseThrow();
-    List<String> messages = new ArrayList<>();
+    List<Abandonment> messages = new ArrayList<>();
     if (!isFirstAttemptAfter(service, previous)) {
       messages.addAll(ofUpdate(state, service.id(), current, target));
     }
@@ -66,11 +68,11 @@ public final class AbandonedVolumes {
         && rollouts.stream().skip(1).allMatch(retry -> retry.pauseReason() != null);
   }
 
-  /** Returns a message for each volume that a service abandons if it changes to another spec. */
-  public static List<String> ofUpdate(
+  /** Returns each volume that a service abandons if it changes to another spec. */
+  public static List<Abandonment> ofUpdate(
       ClusterState state, Id service, ServiceSpec current, ServiceSpec next) {
     List<VolumeUse> after = usesAtFullScale(service, next);
-    Stream<String> abandoned =
+    Stream<Abandonment> abandoned =
         boundVolumes(state, service, current)
             .flatMap(volume -> {
               Optional<VolumeUse> use =
@@ -78,12 +80,12 @@ public final class AbandonedVolumes {
               return (use.isPresent()
                       ? ofUnpinning(next, volume, use.get())
                       : ofUnmounting(state, service, current, next, volume))
-                  .stream();
+                  .map(message -> new Abandonment(volume.name(), message)).stream();
             });
     return Stream.concat(abandoned, ofChangedOptions(state, service, current, next)).toList();
   }
 
-  private static Stream<String> ofChangedOptions(
+  private static Stream<Abandonment> ofChangedOptions(
       ClusterState state, Id service, ServiceSpec current, ServiceSpec next) {
     if (current.task().container().mounts().equals(next.task().container().mounts())) {
       return Stream.empty();
@@ -92,10 +94,10 @@ public final class AbandonedVolumes {
         .volumes()
         .filter(volume -> mismatchedMounts(state, service, current, volume).findAny().isEmpty())
         .flatMap(volume -> ofMismatch(state, service, next, volume).stream())
-        .sorted();
+        .sorted(Comparator.comparing(Abandonment::message));
   }
 
-  private static Optional<String> ofMismatch(
+  private static Optional<Abandonment> ofMismatch(
       ClusterState state, Id service, ServiceSpec spec, Volume volume) {
     return mismatchedMounts(state, service, spec, volume)
         .findFirst()
@@ -104,7 +106,8 @@ public final class AbandonedVolumes {
                     + " driver options, which cannot be changed; to keep its data, keep the options"
                     + " or declare the volume as external. To use other storage, give it a new"
                     + " name. Otherwise the data is lost to the service, and remains in the volume")
-                .formatted(spec.name(), volume.name(), volume.hostname()));
+                .formatted(spec.name(), volume.name(), volume.hostname()))
+        .map(message -> new Abandonment(volume.name(), message));
   }
 
   /** Returns the mounts that the bound node rejects, because its volume has other options. */
@@ -124,14 +127,14 @@ public final class AbandonedVolumes {
   }
 
   /**
-   * Returns a message for each volume that is left behind when a service or its stack is renamed. A
-   * change counts as a rename if it removes a service, and creates one with the same image
-   * repository that has a mount at the same path.
+   * Returns each volume that is left behind when a service or its stack is renamed. A change counts
+   * as a rename if it removes a service, and creates one with the same image repository that has a
+   * mount at the same path.
    *
    * @param after the specs of all services after the change, by service ID
    */
-  public static List<String> ofRenames(ClusterState state, SortedMap<Id, ServiceSpec> after) {
-    List<String> messages = new ArrayList<>();
+  public static List<Abandonment> ofRenames(ClusterState state, SortedMap<Id, ServiceSpec> after) {
+    List<Abandonment> messages = new ArrayList<>();
     for (Service removed :
         state.activeServices().filter(it -> !after.containsKey(it.id())).toList()) {
       ServiceSpec old = state.spec(removed.id()).orElseThrow();
@@ -158,10 +161,10 @@ public final class AbandonedVolumes {
                             target,
                             volume.name(),
                             volume.hostname()))
-                .ifPresent(messages::add));
+                .ifPresent(message -> messages.add(new Abandonment(volume.name(), message))));
       }
     }
-    return messages.stream().distinct().sorted().toList();
+    return messages.stream().distinct().sorted(Comparator.comparing(Abandonment::message)).toList();
   }
 
   private static String repositoryOf(ServiceSpec spec) {

@@ -183,8 +183,8 @@ public final class VolumeRecovery {
           DivergedCopies.awaitsRename(state, node, copy.name())
               ? Optional.empty()
               : Optional.of(
-                  "skep apply --force -f FILE  # first set 'name: %s' for the volume in FILE"
-                      .formatted(copy.name()));
+                  "skep apply --abandon-volume %s -f FILE  # first set 'name: %s' for the volume in FILE"
+                      .formatted(name, copy.name()));
       case PREVIOUS, UNKNOWN ->
           bound.isEmpty()
               ? Optional.of(move)

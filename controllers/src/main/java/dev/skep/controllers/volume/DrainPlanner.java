@@ -56,8 +56,7 @@ public final class DrainPlanner {
   public enum Replace {
     NONE,
     /** The copies that earlier moves of the same volume have left behind. */
-    PREVIOUS_COPIES,
-    ANY
+    PREVIOUS_COPIES
   }
 
   /** A node with the data that the moves chosen so far copy to it. */
@@ -297,9 +296,9 @@ public final class DrainPlanner {
     } else if (volume.releasedNodes().contains(node.id())) {
       return Optional.of("has a released copy of %s, which may have later writes".formatted(name));
     }
-    // The user has not chosen the node, so a volume that only has the same name needs more consent.
+    // The user has not chosen the node, so a volume that only has the same name is never deleted.
     boolean isPreviousCopy = HistoryPosition.of(volume, node) instanceof HistoryPosition.Previous;
-    if (replace == Replace.ANY || (isPreviousCopy && replace == Replace.PREVIOUS_COPIES)) {
+    if (isPreviousCopy && replace == Replace.PREVIOUS_COPIES) {
       return agreed.test(name, node)
           ? Optional.empty()
           : Optional.of("has a copy of %s that the plan did not list for deletion".formatted(name));
@@ -307,8 +306,8 @@ public final class DrainPlanner {
     return Optional.of(
         isPreviousCopy
             ? "has a previous copy of %s (to delete it, add --replace)".formatted(name)
-            : "has another volume named %s (to delete its data, add --replace --force)"
-                .formatted(name));
+            : "has another volume named %1$s (check its files, and if you no longer need them, run 'skep volume rm --force --node %2$s %1$s')"
+                .formatted(name, node.meta().name()));
   }
 
   /** Returns the suitable nodes, starting with the standby's, and then in the scheduler's order. */

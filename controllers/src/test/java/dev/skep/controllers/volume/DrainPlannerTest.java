@@ -199,10 +199,6 @@ class DrainPlannerTest {
     assertThat(obstacle()).contains("b has another volume named data", "c has a previous copy");
     replace = Replace.PREVIOUS_COPIES;
     assertThat(moves()).containsExactly("[data] [db] c");
-    replace = Replace.ANY;
-    assertThat(moves()).containsExactly("[data] [db] b");
-    fixture.put(cluster.volume("data").ignoring(List.of(Samples.id("b"))));
-    assertThat(moves()).containsExactly("[data] [db] c");
   }
 
   @Test

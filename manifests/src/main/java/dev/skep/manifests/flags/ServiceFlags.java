@@ -78,13 +78,7 @@ public final class ServiceFlags {
         Scope.UPDATE,
         "COMMAND",
         "Change the service command, specified as a single string");
-    add(
-        "force",
-        "",
-        Arity.SWITCH,
-        Scope.UPDATE,
-        "",
-        "Replace the tasks even if nothing changed, no node is eligible, or they lose a volume");
+    add("force", "", Arity.SWITCH, Scope.UPDATE, "", "Replace the tasks even if nothing changed");
   }
 
   private void container() {

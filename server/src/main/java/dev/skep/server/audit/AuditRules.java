@@ -32,7 +32,7 @@ public final class AuditRules {
 
   /** The query parameters to record. Others, such as build arguments, can contain secrets. */
   private static final List<String> SAFE_PARAMETERS =
-      List.of("name", "fromImage", "tag", "path", "port", "signal", "force");
+      List.of("name", "fromImage", "tag", "path", "port", "signal", "force", "abandonVolume");
 
   private AuditRules() {}
 

@@ -18,7 +18,7 @@ final class DockerErrors {
       case AMBIGUOUS, BAD_ADDRESS, TOKEN_REJECTED -> DockerException.invalid(message);
       case INVALID, INVALID_MANIFEST -> DockerException.invalid(rpc("InvalidArgument", message));
       case FAILED_PRECONDITION -> DockerException.invalid(rpc("FailedPrecondition", message));
-      // Swarm has no such error, so the message includes the hint that names --force.
+      // Swarm has no such error, so the message includes the hint that names a skep command.
       case FORCE_REQUIRED ->
           DockerException.invalid(rpc("FailedPrecondition", String.valueOf(cause.getMessage())));
       case WRONG_UNLOCK_KEY -> new DockerException(401, message);

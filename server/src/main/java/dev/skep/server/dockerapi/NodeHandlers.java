@@ -1,5 +1,6 @@
 package dev.skep.server.dockerapi;
 
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -82,7 +83,7 @@ final class NodeHandlers {
     return request
         .ops()
         .nodes()
-        .remove(request.ref(), force, false)
+        .remove(request.ref(), Consent.of(force), false)
         .thenApply(_ -> DockerResponse.ok());
   }
 }

@@ -1,8 +1,10 @@
 package dev.skep.server.rest;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.ops.access.OperationException;
+import java.util.List;
 
 /** Maps failures to the status codes and error codes of the native API. */
 final class ApiErrors {
@@ -23,7 +25,13 @@ final class ApiErrors {
       case ALREADY_EXISTS, NETWORK_EXISTS -> error(409, ErrorResponse.ALREADY_EXISTS, cause);
       case FAILED_PRECONDITION, LEAVE_REJECTED, NOT_LOCKED ->
           error(409, ErrorResponse.REJECTED, cause);
-      case FORCE_REQUIRED -> error(409, ErrorResponse.FORCE_REQUIRED, cause);
+      case FORCE_REQUIRED ->
+          error(
+              409,
+              abandoned(cause).isEmpty()
+                  ? ErrorResponse.FORCE_REQUIRED
+                  : ErrorResponse.ABANDON_REQUIRED,
+              cause);
       case CONFLICT -> error(409, ErrorResponse.CONFLICT, cause);
       case MEMBERSHIP -> error(409, ErrorResponse.MEMBERSHIP, cause);
       case COMPACTED -> error(410, ErrorResponse.COMPACTED, cause);
@@ -45,6 +53,12 @@ final class ApiErrors {
 
   private static ApiException error(int status, String code, OperationException cause) {
     return new ApiException(
-        status, new ErrorResponse(code, String.valueOf(cause.getMessage()), cause.problems()));
+        status,
+        new ErrorResponse(
+            code, String.valueOf(cause.getMessage()), cause.problems(), abandoned(cause)));
+  }
+
+  private static List<String> abandoned(OperationException cause) {
+    return cause.unconfirmed().map(Rejection.ForceRequired::volumes).orElse(List.of());
   }
 }

@@ -38,7 +38,7 @@ final class ApplySetRoutes {
                         .applySet(
                             context.name(),
                             context.body(ApplyRequest.class),
-                            context.force(),
+                            context.consent(),
                             context.ignoreBudget()))
             .withDryRun(DryRunOption.BODY),
         new Command(

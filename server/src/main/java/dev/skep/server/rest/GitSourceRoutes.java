@@ -43,7 +43,7 @@ final class GitSourceRoutes {
             DELETE,
             "/gitsources/{ref}",
             context -> context.ops().git().remove(context.ref()).thenApply(_ -> Map.of())),
-        action("sync", context -> context.ops().git().sync(context.ref(), context.force())),
+        action("sync", context -> context.ops().git().sync(context.ref(), context.consent())),
         action("suspend", context -> context.ops().git().suspend(context.ref(), true)),
         action("resume", context -> context.ops().git().suspend(context.ref(), false)),
         new Command(

@@ -52,7 +52,7 @@ final class NodeRoutes {
                     .rename(
                         nodeRef(context),
                         context.body(NodeView.RenameRequest.class).name(),
-                        context.force())),
+                        context.consent())),
         new Command(
             POST,
             "/nodes/{ref}/planned-restart",
@@ -68,7 +68,7 @@ final class NodeRoutes {
                 context
                     .ops()
                     .nodes()
-                    .remove(nodeRef(context), context.force(), context.ignoreBudget())));
+                    .remove(nodeRef(context), context.consent(), context.ignoreBudget())));
   }
 
   /** Resolves a node reference from a request to a node. */

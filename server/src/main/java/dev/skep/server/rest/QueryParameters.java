@@ -15,9 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param types the type of each parameter, by its name
  */
 record QueryParameters(Map<String, Type> types) {
-  /** The flags that every route accepts. They only permit a change, so ignoring them is safe. */
+  /**
+   * The parameters that every route accepts. They only permit a change, so ignoring them is safe.
+   */
   static final QueryParameters COMMON =
-      new QueryParameters(Map.of()).with(Type.FLAG, "force", "ignoreBudget");
+      new QueryParameters(Map.of())
+          .with(Type.FLAG, "force", "ignoreBudget")
+          .with(Type.LIST, "abandonVolume");
 
   /** More than any route needs, and fewer than the 1,024 after which Vert.x drops the rest. */
   private static final int MAX_COUNT = 100;

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.admission.decision.Consent;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
@@ -19,6 +20,7 @@ import java.nio.charset.UnsupportedCharsetException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -128,6 +130,11 @@ record RequestContext(
   /** Returns whether the client confirms a change that would otherwise be rejected as harmful. */
   boolean force() {
     return isSet("force");
+  }
+
+  /** Returns the harmful consequences that the client accepts, including abandoned volumes. */
+  Consent consent() {
+    return new Consent(force(), Set.copyOf(routing.queryParam("abandonVolume")));
   }
 
   /** Returns whether the client lets the requested action ignore disruption budgets. */

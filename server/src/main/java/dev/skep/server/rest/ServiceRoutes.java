@@ -68,7 +68,7 @@ final class ServiceRoutes {
                 context
                     .ops()
                     .services()
-                    .rollback(context.ref(), context.force(), context.ignoreBudget())),
+                    .rollback(context.ref(), context.consent(), context.ignoreBudget())),
         new Command(
             POST,
             "/services/{ref}/update-image",
@@ -115,7 +115,7 @@ final class ServiceRoutes {
     return context
         .ops()
         .services()
-        .update(context.ref(), body, context.force(), context.ignoreBudget());
+        .update(context.ref(), body, context.consent(), context.ignoreBudget());
   }
 
   private static boolean isDryRun(RequestContext context) {
@@ -124,7 +124,7 @@ final class ServiceRoutes {
 
   private static CompletionStage<?> scale(RequestContext context) {
     long replicas = context.body(ServiceView.ScaleRequest.class).replicas();
-    return context.ops().services().scale(context.ref(), replicas, context.force());
+    return context.ops().services().scale(context.ref(), replicas, context.consent());
   }
 
   private static Service service(ClusterState state, RequestContext context) {

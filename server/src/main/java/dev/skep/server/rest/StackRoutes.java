@@ -51,7 +51,7 @@ final class StackRoutes {
                         .apply(
                             context.name(),
                             context.body(ApplyRequest.class),
-                            context.force(),
+                            context.consent(),
                             context.ignoreBudget()))
             .withDryRun(DryRunOption.BODY),
         new Command(
@@ -77,7 +77,7 @@ final class StackRoutes {
                         .rollback(
                             context.name(),
                             context.body(StackView.RollbackRequest.class),
-                            context.force(),
+                            context.consent(),
                             context.ignoreBudget()))
             .withDryRun(DryRunOption.BODY),
         new Read(

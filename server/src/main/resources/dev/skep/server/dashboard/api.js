@@ -8,6 +8,7 @@ export class ApiError extends Error {
     this.status = status;
     this.code = body?.code ?? '';
     this.problems = body?.problems ?? [];
+    this.volumes = body?.volumes ?? [];
   }
 }
 

@@ -2,7 +2,7 @@
 // so they are rendered only as text, in <bdi> elements so that they cannot reorder the text around them.
 
 import { get, path, post } from './api.js';
-import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
+import { abandonFlags, ActionButtons, command, consentQuery, DialogButton, ErrorMessage, splitNames } from './actions.js';
 import { Age, Health, HealthNotice, Link, Loading, NotFound, Outcome, Properties, useObjects, useRequest } from './components.js';
 import { Timeline } from './events.js';
 import { formatQuota } from './format.js';
@@ -115,12 +115,15 @@ function Actions({ source: { name, spec }, reload }) {
 /** A sync runs after the request has completed, so the user must decide in advance whether to force it. */
 function SyncForm({ name, run, close }) {
   const [force, setForce] = useState(false);
+  const [typed, setTyped] = useState('');
+  const volumes = splitNames(typed);
   return html`
     <p>Applies the latest commit again. This reverts manual changes to the objects that the source manages.</p>
     <p class="warning"><label>
       <input type="checkbox" checked=${force} onChange=${(event) => setForce(event.target.checked)} /> Force the sync, even if it prunes every stack or leaves a running service without a node
     </label></p>
-    <${ActionButtons} label="Sync" cli=${command('git', 'sync', name, ...(force ? ['--force'] : []))} action=${() => run('sync', force ? '?force=true' : '')} close=${close} />
+    <p><label>Volumes whose data the sync may abandon <input name="abandon" autocomplete="off" placeholder="None" value=${typed} onInput=${(event) => setTyped(event.target.value)} /></label></p>
+    <${ActionButtons} label="Sync" cli=${command('git', 'sync', name, ...(force ? ['--force'] : []), ...abandonFlags(volumes))} action=${() => run('sync', consentQuery(force, volumes))} close=${close} />
   `;
 }
 

@@ -65,14 +65,16 @@ class DockerSafeguardsTest {
   }
 
   @Test
-  void serviceUpdateThatLeavesNoEligibleNodeSucceedsWithWarning() {
+  void serviceUpdateThatLeavesNoEligibleNodeIsRejected() {
     Response response = update("/services/shop_web", WEB.formatted("node.hostname==typo"));
 
-    assertThat(response.status()).isEqualTo(200);
-    assertThat(response.body().at("Warnings").strings())
-        .singleElement()
-        .asString()
-        .startsWith("running service shop_web would have no eligible node");
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body().at("message").text())
+        .contains(
+            "running service shop_web would have no eligible node",
+            "'skep service update --allow-downtime'",
+            "'skep stack deploy --force'");
+    assertThat(state().serviceByName("shop_web").orElseThrow().number()).isEqualTo(1);
   }
 
   @Test
@@ -112,9 +114,15 @@ class DockerSafeguardsTest {
   }
 
   @Test
-  void drainOfTheOnlyEligibleNodeSucceeds() {
+  void drainOfTheOnlyEligibleNodeIsRejected() {
     String drained = "{\"Role\":\"worker\",\"Availability\":\"drain\"}";
 
+    Response response = update("/nodes/node-2", drained);
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body().at("message").text())
+        .contains("shop_web would have no eligible node", "'skep node update --force'");
+    update("/services/shop_web", WEB.formatted("node.platform.os!=windows"));
     assertThat(update("/nodes/node-2", drained).status()).isEqualTo(200);
   }
 
@@ -149,7 +157,7 @@ class DockerSafeguardsTest {
       Response response = update("/services/db", spec);
       assertThat(response.status()).isEqualTo(400);
       assertThat(response.body().at("message").text())
-          .contains("volume data", "is lost", "'skep service update --force'");
+          .contains("volume data", "is lost", "'skep service update --abandon-volume data'");
     }
     assertThat(state().serviceByName("db").orElseThrow().number()).isEqualTo(1);
   }
@@ -175,11 +183,11 @@ class DockerSafeguardsTest {
         docker.post("/services/db/update?rollback=previous&version=" + version, DB.formatted(1));
 
     assertThat(response.body().at("message").text())
-        .contains("would no longer be pinned", "'skep service rollback --force db'");
+        .contains("would no longer be pinned", "'skep service rollback --abandon-volume data db'");
   }
 
   @Test
-  void removingTheLostNodeOfAVolumeRequiresForce() {
+  void removingTheLostNodeOfAVolumeIsRejectedDespiteForce() {
     runDatabase();
     docker.manager().failNode(InMemoryManager.OTHER);
     Awaitility.await()
@@ -190,8 +198,11 @@ class DockerSafeguardsTest {
           return state().node(InMemoryManager.OTHER).orElseThrow().isDown();
         });
 
-    assertThat(docker.delete("/nodes/node-2").body().at("message").text())
-        .contains("volume data is on node node-2", "its data is lost", "--force");
-    assertThat(docker.delete("/nodes/node-2?force=true").status()).isEqualTo(200);
+    assertThat(docker.delete("/nodes/node-2?force=true").body().at("message").text())
+        .contains(
+            "volume data is on node node-2",
+            "its data is lost",
+            "'skep node rm --force --abandon-volume data node-2'");
+    assertThat(state().node(InMemoryManager.OTHER)).isPresent();
   }
 }

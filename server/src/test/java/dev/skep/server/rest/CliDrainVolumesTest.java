@@ -148,7 +148,7 @@ class CliDrainVolumesTest {
   }
 
   @Test
-  void replaceDeletesOnlyTheCopiesThatThePrintedPlanNames() {
+  void forceNeverDeletesAnotherVolumeWithTheSameName() {
     byte[] other = FakeVolumeStore.archive("other", _ -> {});
     manager
         .transfer()
@@ -161,10 +161,14 @@ class CliDrainVolumesTest {
     CliResult first = run(1, DRAIN + " --replace --force");
 
     assertThat(first.out()).doesNotContain("deletes its copy");
-    assertThat(first.err()).contains("node-2 has a copy of queue that the plan did not list");
+    assertThat(first.err())
+        .contains(
+            "node-2 has another volume named queue", "skep volume rm --force --node node-2 queue");
     assertThat(manager.volumes(OTHER).get("queue")).isEqualTo(other);
     manager.transfer().setAfterRead(_ -> {});
-    assertThat(run(0, DRAIN + " --replace --force").out()).contains("deletes its copy of queue");
+    run(0, "volume rm --force --node node-2 queue");
+    Polling.until(() -> !state().node(OTHER).orElseThrow().description().hasLocalVolume("queue"));
+    run(0, DRAIN);
     assertDrained();
   }
 
@@ -222,7 +226,7 @@ class CliDrainVolumesTest {
   void repeatedCommandMovesNothingUntilThePreviousServiceHasStarted() {
     run(
         0,
-        "service update -d --force --restart-delay=1h --constraint-add=node.hostname==node-2 --image="
+        "service update -d --force --allow-downtime --restart-delay=1h --constraint-add=node.hostname==node-2 --image="
             + InMemoryManager.BROKEN_IMAGE
             + " db");
     assertThat(run(3, DRAIN).err()).contains("service db failed to start");

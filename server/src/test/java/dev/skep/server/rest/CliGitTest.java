@@ -772,7 +772,7 @@ class CliGitTest {
   }
 
   @Test
-  void commitThatTakesTheVolumeFromAServiceRequiresForce() {
+  void commitThatTakesTheVolumeFromAServiceMustNameIt() {
     String stack =
         "volumes: {%1$s: {}}\nservices: {db: {image: 'db:1', volumes: ['%1$s:/data'],"
             + " deploy: {update_config: {monitor: 10ms}}}}";
@@ -783,9 +783,12 @@ class CliGitTest {
     String typo = repository.write("shop/stack.yml", stack.formatted("dta")).push("Rename");
 
     assertThat(waitFor("prod", typo).err())
-        .contains("empty volume shop_dta", "is lost", "'skep git sync --force prod'");
+        .contains(
+            "empty volume shop_dta", "is lost", "'skep git sync --abandon-volume shop_data prod'");
+    assertThat(cli.skep("git", "sync", "--force", "prod").err())
+        .contains("--abandon-volume shop_data");
     assertThat(service("shop_db").number()).isEqualTo(revision);
-    cli.runOk("git", "sync", "--force", "prod");
+    cli.runOk("git", "sync", "--abandon-volume", "shop_data", "prod");
   }
 
   @Test
@@ -801,7 +804,8 @@ class CliGitTest {
     files.forEach(file -> repository.write(file, stack.formatted("dta")));
 
     assertThat(waitFor("prod", repository.push("Rename")).err())
-        .contains("'skep git sync --force prod'");
+        .contains(
+            "'skep git sync --abandon-volume a_data --abandon-volume b_data --abandon-volume c_data prod'");
     assertThat(cli.runOk("describe", "gitsource", "prod")).contains("a_dta", "b_dta", "c_dta");
   }
 

@@ -152,6 +152,13 @@ class CliLostVolumeTest {
     return result.err();
   }
 
+  /** Asserts that force is not enough, and that the error asks for the name of the volume. */
+  private String needsName(String command) {
+    String error = rejected(command + " --force");
+    assertThat(error).contains("lost", "--abandon-volume data");
+    return error;
+  }
+
   private String needsForce(String command) {
     String error = rejected(command);
     assertThat(error).contains("lost", "--force");
@@ -219,9 +226,9 @@ class CliLostVolumeTest {
     assertThat(needsForce("volume release data"))
         .containsSubsequence(
             "wait for it", "'skep volume restore --force data'", "an empty volume", "Two writers");
-    assertThat(needsForce("node rm node-2")).contains("'skep volume restore --force data'");
-    assertThat(rejected("node rm --drain node-2"))
-        .contains("'skep volume restore --force data'", "--force")
+    assertThat(needsName("node rm node-2")).contains("'skep volume restore --force data'");
+    assertThat(rejected("node rm --drain --force node-2"))
+        .contains("'skep volume restore --force data'", "--abandon-volume data")
         .doesNotContain("volume move");
     assertThat(firstCommand(rejected("volume move data node-1")))
         .isEqualTo("volume restore --force data");
@@ -386,17 +393,19 @@ class CliLostVolumeTest {
   }
 
   @Test
-  void serviceChangesThatAbandonItsVolumeRequireForce() throws IOException {
+  void serviceChangesThatAbandonItsVolumeMustNameIt() throws IOException {
     assertThat(needsForce("service scale -d shop_db=2"))
         .contains("keep one replica", "write to the same files in volume data on node node-2");
-    assertThat(needsForce("service update -d --mount-rm /data shop_db"))
+    assertThat(needsName("service update -d --mount-rm /data shop_db"))
         .contains("no volume at /data");
     for (String changed : List.of("{name: dta}", "{name: data, x-skep: {pin: false}}")) {
       cli.write("stack.yml", STACK.replace("{name: data}", changed));
-      assertThat(needsForce("apply -f stack.yml")).contains("volume data on node node-2");
+      assertThat(needsName("apply -f stack.yml")).contains("volume data on node node-2");
     }
 
-    run("service scale -d --force shop_db=2");
+    assertThat(rejected("apply --abandon-volume other -f stack.yml"))
+        .contains("use --abandon-volume data.");
+    run("service update -d --abandon-volume data --mount-rm /data shop_db");
   }
 
   @Test
@@ -406,7 +415,7 @@ class CliLostVolumeTest {
     manager.failNodeUntilDown(OTHER);
     assertThat(rejected("volume restore --force data")).contains("If a constraint allows only");
 
-    run("service update -d --force --constraint-rm node.hostname==node-2 shop_db");
+    run("service update -d --allow-downtime --constraint-rm node.hostname==node-2 shop_db");
     assertThat(state().tasksOnNode(SELF)).isEmpty();
     run("volume restore --force data");
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,9 @@ class CliNodeRenameTest {
 
     assertThat(rejectedRename("shop-7"))
         .contains("service a", "service b", "service c", "service d", "--force");
-    run("node rename --force node-2 shop-7");
+    cli.manager().reportVolumes(InMemoryManager.OTHER, List.of("data-node-2"));
+    Polling.until(() -> worker().description().hasLocalVolume("data-node-2"));
+    assertThat(rejectedRename("shop-7")).contains("use --force --abandon-volume data-node-2.");
+    run("node rename --force --abandon-volume data-node-2 node-2 shop-7");
   }
 }

@@ -58,10 +58,16 @@ class CliPlansTest {
   private void assertRequiresForce(String message, String... command) {
     CliResult rejected = cli.skep(command);
     assertThat(rejected.code()).as(rejected.out()).isEqualTo(1);
-    assertThat(rejected.err()).contains(message, "Nothing was changed", "use --force");
+    assertThat(rejected.err()).contains(message, "Nothing was changed");
+    String flag =
+        command[0].equals("service") && command[1].equals("update")
+            ? "--allow-downtime"
+            : "--force";
+    assertThat(rejected.err())
+        .containsAnyOf("use " + flag, "'skep service rollback --force shop_db'");
 
     CliResult forced =
-        cli.skep(Stream.concat(Stream.of(command), Stream.of("--force")).toArray(String[]::new));
+        cli.skep(Stream.concat(Stream.of(command), Stream.of(flag)).toArray(String[]::new));
     assertThat(forced.code()).as(forced.err()).isZero();
     assertThat(forced.err()).contains("warning: " + message).doesNotContain("requires --force");
   }
@@ -138,6 +144,17 @@ class CliPlansTest {
       })
   void commandThatLeavesRunningServiceWithoutNodeRequiresForce(String command) {
     assertRequiresForce(NO_NODE, command.split(" "));
+  }
+
+  @Test
+  void forcedServiceUpdateAcceptsNoRisk() {
+    String update = "service update -d --constraint-add node.labels.zone==typo shop_db ";
+
+    CliResult forced = cli.skep((update + "--force").split(" "));
+
+    assertThat(forced.code()).isEqualTo(1);
+    assertThat(forced.err()).contains(NO_NODE, "use --allow-downtime.");
+    cli.runOk((update + "--allow-downtime").split(" "));
   }
 
   @Test
@@ -261,7 +278,7 @@ class CliPlansTest {
             "    removes the mount of volume app_data at /data (the volume keeps its data)\n",
             "- service app_admin\n    removes route admin.test\n")
         .doesNotContain("port 81/");
-    assertThat(cli.runOk("apply", "--force", "-f", "compose.yml"))
+    assertThat(cli.runOk("apply", "--force", "--abandon-volume=app_data", "-f", "compose.yml"))
         .contains("removes route app.test");
   }
 
@@ -287,7 +304,7 @@ class CliPlansTest {
     assertThat(refused.code()).isNotZero();
     assertThat(refused.err()).contains("without prod.yml, which would " + harm + ";", "--force");
     assertThat(cli.skep("diff", "-f", "compose.yml", "-f", "prod.yml").code()).isZero();
-    cli.runOk("apply", "--force", "-f", "compose.yml");
+    cli.runOk("apply", "--force", "--abandon-volume=app_db", "-f", "compose.yml");
   }
 
   @Test

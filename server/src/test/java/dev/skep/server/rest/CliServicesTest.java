@@ -230,7 +230,12 @@ class CliServicesTest {
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
       Future<CliResult> first =
           thread.submit(() ->
-              cli.skep("service", "update", "--constraint-add=node.labels.a==b", "--force", "web"));
+              cli.skep(
+                  "service",
+                  "update",
+                  "--constraint-add=node.labels.a==b",
+                  "--allow-downtime",
+                  "web"));
       Polling.until(() -> service("web").number() == 2);
       cli.runOk("service", "update", "--constraint-rm=node.labels.a==b", "--image=web:2", "web");
       assertThat(first.get().code()).isEqualTo(3);

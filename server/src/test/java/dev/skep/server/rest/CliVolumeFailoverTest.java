@@ -54,6 +54,7 @@ class CliVolumeFailoverTest {
   private static final byte[] LATEST = FakeVolumeStore.archive("latest rows", _ -> {});
   private static final List<String> VOLUMES = List.of("data", "wal");
   private static final Id ROUND = new Id(1, 1);
+  private static final String ABANDON = "--abandon-volume data --abandon-volume wal";
   private static final String MANUAL = "standby: {}";
   private static final String SINGLETON = "singleton: true, singleton_lease: 3s, ";
   private static final String STACK =
@@ -217,7 +218,8 @@ class CliVolumeFailoverTest {
     assertThat(manager.volumes(OTHER).get(diverged)).isEqualTo(LATEST);
     assertThat(run("volume ls")).containsPattern(diverged + " +node-2 +diverged");
     assertThat(run("volume inspect --pretty data"))
-        .containsPattern("diverged +" + diverged + " +node-2 +.* ago +skep apply --force");
+        .containsPattern(
+            "diverged +" + diverged + " +node-2 +.* ago +skep apply --abandon-volume data");
     assertThat(run("describe volume data")).contains(diverged, "VolumeFailedOver");
     assertThat(run("describe volume " + diverged)).contains("name: " + diverged);
     assertThat(
@@ -306,8 +308,8 @@ class CliVolumeFailoverTest {
 
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
-    assertThat(rejected("apply -f stack.yml")).contains("may lack the latest writes", "--force");
-    run("apply --force -f stack.yml");
+    assertThat(rejected("apply -f stack.yml")).contains("may lack the latest writes", ABANDON);
+    run("apply -f stack.yml " + ABANDON);
 
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data" + suffix)).isEqualTo(LATEST);
@@ -338,8 +340,8 @@ class CliVolumeFailoverTest {
     String suffix = diverge();
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
-    assertThat(rejected("apply -f stack.yml")).contains("may lack the latest writes", "--force");
-    run("apply --force -f stack.yml");
+    assertThat(rejected("apply -f stack.yml")).contains("may lack the latest writes", ABANDON);
+    run("apply -f stack.yml " + ABANDON);
     awaitRunningOn(OTHER);
     return suffix;
   }
@@ -394,9 +396,10 @@ class CliVolumeFailoverTest {
 
   @Test
   void volumeAndItsDivergedCopyStayProtectedAfterARollbackAndWithoutTheirStack() throws Exception {
-    String copy = "data" + goBack();
+    String suffix = goBack();
+    String copy = "data" + suffix;
 
-    run("stack rollback --force shop");
+    run("stack rollback shop --abandon-volume %s --abandon-volume wal%s".formatted(copy, suffix));
 
     awaitRunningOn(SELF);
     Polling.until(() -> state().tasksOnNode(OTHER).noneMatch(Task::occupiesNode));
@@ -430,7 +433,7 @@ class CliVolumeFailoverTest {
     run("service scale --detach shop_db=1");
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
-    run("apply --force -f stack.yml");
+    run("apply -f stack.yml " + ABANDON);
     awaitRunningOn(OTHER);
   }
 
@@ -438,7 +441,7 @@ class CliVolumeFailoverTest {
   void singletonOnARemovedNodeNeedsNoForceButWaitsForItsLease() throws Exception {
     deploy(SINGLETON + MANUAL);
     failPrimary();
-    run("node rm --force node-2");
+    run("node rm node-2 " + ABANDON);
     assertThat(awaitStatus("skep volume failover")).contains("left the cluster");
 
     CompletableFuture<String> command =
@@ -454,7 +457,7 @@ class CliVolumeFailoverTest {
   void taskOfARemovedNodeThatIsNotASingletonNeedsForce() throws Exception {
     deploy(MANUAL);
     failPrimary();
-    run("node rm --force node-2");
+    run("node rm node-2 " + ABANDON);
     Polling.until(() -> state().tasksOnNode(OTHER).findAny().isEmpty());
 
     assertThat(rejected("volume failover data")).contains("cannot fence", "--force");

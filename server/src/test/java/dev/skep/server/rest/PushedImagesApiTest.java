@@ -379,7 +379,7 @@ class PushedImagesApiTest {
     deploy(NEW);
 
     assertThat(skep("service", "rollback", "shop_web").stderr())
-        .contains("shop_web would use image " + OLD.displayName(), "use --force");
+        .contains("shop_web would use image " + OLD.displayName(), "rollback --force shop_web");
     assertThat(skep("rollback", "stack", "shop", "--to=1").stderr()).contains("use --force");
     assertThat(skep("rollback", "stack", "shop", "--to=1", "--dry-run").stderr())
         .contains("no reachable node has", "requires --force");

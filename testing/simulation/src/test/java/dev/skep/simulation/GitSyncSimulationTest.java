@@ -2,6 +2,7 @@ package dev.skep.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.gitsync.GitSourceAdmission;
 import dev.skep.admission.gitsync.StatusAdmission;
 import dev.skep.admission.service.ServiceAdmission;
@@ -198,7 +199,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
       world.submit(
           "request a sync",
           (state, request) ->
-              GitSourceAdmission.sync(state, request, SimGitSyncTask.SOURCE, false));
+              GitSourceAdmission.sync(state, request, SimGitSyncTask.SOURCE, Consent.NONE));
     }
 
     /** Returns the sync of the branch's head after it has had time to finish. */

@@ -57,8 +57,7 @@ public record DrainView(
   /**
    * A request for the next step of a drain.
    *
-   * @param replace whether a move may delete a previous copy of the volume on its target. A forced
-   *     request may also delete another volume with that name.
+   * @param replace whether a move may delete a previous copy of the volume on its target
    * @param bytesPerSecond the bandwidth limit while the tasks run, at least 1024, or 0 (the
    *     default) for none
    * @param replaces the copies that {@code replace} may delete, as the ID of the node by the

@@ -10,8 +10,10 @@ import java.util.List;
  * @param message a human-readable description of the error and how to fix it
  * @param problems the individual errors and their locations, if the code is {@link
  *     #INVALID_MANIFEST}
+ * @param volumes the volumes that the request must name, if the code is {@link #ABANDON_REQUIRED}
  */
-public record ErrorResponse(String code, String message, List<ManifestProblem> problems) {
+public record ErrorResponse(
+    String code, String message, List<ManifestProblem> problems, List<String> volumes) {
   /** Error code for an invalid request. */
   public static final String INVALID = "invalid";
 
@@ -50,6 +52,12 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
    * the {@code force} query parameter.
    */
   public static final String FORCE_REQUIRED = "force-required";
+
+  /**
+   * Error code returned when the request abandons the data of a volume. The client can repeat it
+   * with an {@code abandonVolume} query parameter for each of the {@code volumes}.
+   */
+  public static final String ABANDON_REQUIRED = "abandon-required";
 
   /** Error code returned when a token is malformed, revoked, expired or from another cluster. */
   public static final String UNAUTHENTICATED = "unauthenticated";
@@ -109,10 +117,11 @@ public record ErrorResponse(String code, String message, List<ManifestProblem> p
     code = Immutable.string(code);
     message = Immutable.string(message);
     problems = Immutable.list(problems);
+    volumes = Immutable.list(volumes);
   }
 
   /** Creates an error response that has no manifest problems. */
   public static ErrorResponse of(String code, String message) {
-    return new ErrorResponse(code, message, List.of());
+    return new ErrorResponse(code, message, List.of(), List.of());
   }
 }

@@ -100,8 +100,8 @@ public record NodeView(
    *     no longer has it
    * @param issuer the PEM-encoded certificate of the root that signed the node's certificate, or
    *     empty if the cluster no longer has it
-   * @param removalBlockers the reasons why removing the node after a drain would abandon data, and
-   *     therefore requires force
+   * @param removalBlockers the reasons why removing the node after a drain would abandon data
+   * @param removalVolumes the volumes with that data, which a removal must name
    * @param budgetMembers the node's desired tasks that have a disruption budget
    * @param drainObstacle why a disruption budget blocks a drain until an operator acts, or null
    * @param floatingAddresses the node's part in each floating address
@@ -111,12 +111,14 @@ public record NodeView(
       String trustRoot,
       String issuer,
       List<String> removalBlockers,
+      List<String> removalVolumes,
       List<Member> budgetMembers,
       @Nullable ReasonView drainObstacle,
       List<Address> floatingAddresses) {
     public Detail {
       floatingAddresses = Immutable.list(floatingAddresses);
       removalBlockers = Immutable.list(removalBlockers);
+      removalVolumes = Immutable.list(removalVolumes);
       budgetMembers = Immutable.list(budgetMembers);
     }
   }

@@ -172,7 +172,11 @@ public final class NodeCommands extends CommandGroup {
 
     @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
-    @Mixin private ForceOption force = new ForceOption();
+    @Option(
+        names = "--force",
+        description =
+            "Update the node even if a running service or a floating address is left without a node")
+    private boolean force;
 
     @Option(
         names = {"-w", "--wait"},
@@ -197,7 +201,7 @@ public final class NodeCommands extends CommandGroup {
       }
       DrainCheck check = DrainCheck.beforeDrain(clusterClient(), node, this::println);
       update();
-      waitOptions.awaitDrain(this, check.requireReplacements(!force.isSet()), node);
+      waitOptions.awaitDrain(this, check.requireReplacements(!force), node);
       return ok();
     }
 
@@ -218,7 +222,8 @@ public final class NodeCommands extends CommandGroup {
               this,
               daemon()
                   .patch(
-                      ignoreBudget.addTo(force.addTo(path(node) + (dryRun ? "?dryRun=true" : ""))),
+                      ignoreBudget.addTo(
+                          ForceOption.addTo(path(node) + (dryRun ? "?dryRun=true" : ""), force)),
                       new NodeView.Patch(
                           role,
                           availability,
@@ -249,7 +254,11 @@ public final class NodeCommands extends CommandGroup {
     private final String role;
     private final String successMessage;
 
-    @Mixin private ForceOption force = new ForceOption();
+    @Option(
+        names = "--force",
+        description =
+            "Change the role even if a running service or a floating address is left without a node")
+    private boolean force;
 
     @Parameters(paramLabel = "NODE", arity = "1..*", description = "Node name or ID")
     private List<String> nodes = new ArrayList<>();
@@ -273,7 +282,9 @@ public final class NodeCommands extends CommandGroup {
       printWarnings(
           this,
           daemon()
-              .patch(force.addTo(path(node)), new NodeView.Patch(role, null, Map.of(), List.of())));
+              .patch(
+                  ForceOption.addTo(path(node), force),
+                  new NodeView.Patch(role, null, Map.of(), List.of())));
       println(successMessage.formatted(node));
     }
   }

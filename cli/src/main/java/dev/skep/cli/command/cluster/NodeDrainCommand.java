@@ -51,7 +51,11 @@ final class NodeDrainCommand extends ClientCommand {
   @Option(names = "--dry-run", description = "Show what would move, without changing anything")
   private boolean dryRun;
 
-  @Mixin private ForceOption force = new ForceOption();
+  @Option(
+      names = "--force",
+      description =
+          "Drain the node even if a running service or a floating address is left without a node")
+  private boolean force;
 
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
@@ -76,7 +80,7 @@ final class NodeDrainCommand extends ClientCommand {
     } else {
       DrainCheck check = DrainCheck.beforeDrain(clusterClient(), node, this::println);
       setToDrain();
-      waitOptions.awaitDrain(this, check.requireReplacements(!force.isSet()), node);
+      waitOptions.awaitDrain(this, check.requireReplacements(!force), node);
     }
     return ok();
   }
@@ -88,20 +92,23 @@ final class NodeDrainCommand extends ClientCommand {
         daemon()
             .patch(
                 ignoreBudget.addTo(
-                    force.addTo(NodeCommands.path(node) + (dryRun ? "?dryRun=true" : ""))),
+                    ForceOption.addTo(
+                        NodeCommands.path(node) + (dryRun ? "?dryRun=true" : ""), force)),
                 patch));
   }
 
   private void drainWithVolumes(DrainView.Request request) {
     String preview =
-        ignoreBudget.addTo(force.addTo(NodeCommands.path(node) + "/drain?dryRun=true"));
+        ignoreBudget.addTo(
+            ForceOption.addTo(NodeCommands.path(node) + "/drain?dryRun=true", force));
     DrainView plan = daemon().withLongTimeout().post(preview, request, DrainView.class);
     printPlan(plan);
     if (dryRun) {
       return;
     }
     // The ID also identifies the node if the command fails over to another manager.
-    String path = ignoreBudget.addTo(force.addTo(NodeCommands.path(plan.nodeId()) + "/drain"));
+    String path =
+        ignoreBudget.addTo(ForceOption.addTo(NodeCommands.path(plan.nodeId()) + "/drain", force));
     String resume =
         "Node %s is not drained yet. To continue, run '%s'."
             .formatted(plan.node(), commandLine(request));
@@ -115,7 +122,7 @@ final class NodeDrainCommand extends ClientCommand {
     } catch (CliException e) {
       throw new CliException(e.code(), e.getMessage() + "\n" + resume);
     }
-    waitOptions.awaitDrain(this, check.requireReplacements(!force.isSet()), plan.node());
+    waitOptions.awaitDrain(this, check.requireReplacements(!force), plan.node());
   }
 
   /** Requests steps until the node is set to drain, and returns the check of its other tasks. */
@@ -168,7 +175,7 @@ final class NodeDrainCommand extends ClientCommand {
     return "skep node drain --move-volumes "
         + (replace ? "--replace " : "")
         + (request.bytesPerSecond() == 0 ? "" : "--bwlimit " + request.bytesPerSecond() + " ")
-        + (force.isSet() ? "--force " : "")
+        + (force ? "--force " : "")
         + (ignoreBudget.isSet() ? "--ignore-budget " : "")
         + node;
   }

@@ -152,7 +152,12 @@ final class PayloadCommands {
     @Option(names = "--dry-run", description = "Show what would change without applying it")
     private boolean dryRun;
 
-    @Mixin private ForceOption force = new ForceOption();
+    @Option(
+        names = "--force",
+        description =
+            "Update it even if a Git source reverts the change, a backup loses its password, or a service is left without a node")
+    private boolean force;
+
     @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
     @Mixin private ConvergeOptions converge = new ConvergeOptions();
 
@@ -172,7 +177,7 @@ final class PayloadCommands {
           RecordMapper.read(
               daemon()
                   .patch(
-                      ignoreBudget.addTo(force.addTo(listing.path(name))),
+                      ignoreBudget.addTo(ForceOption.addTo(listing.path(name), force)),
                       new PayloadView.UpdateRequest(content, dryRun)),
               ChangeReport.class);
       ProblemFormatter.printWarnings(report, invocation().err());

@@ -1,6 +1,7 @@
 package dev.skep.cli.command.git;
 
 import dev.skep.api.wire.json.Tree;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
@@ -61,8 +62,10 @@ public final class GitCommands extends CommandGroup {
     @Option(
         names = "--force",
         description =
-            "Apply even if a running service is left without an eligible node, or every stack is pruned")
+            "Apply even if a running service is left without an eligible node, every stack is pruned, an external volume is missing, or a backup loses its password")
     private boolean force;
+
+    @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
 
     @Parameters(paramLabel = "SOURCE", description = "Name of the source")
     private String name = "";
@@ -70,7 +73,10 @@ public final class GitCommands extends CommandGroup {
     @Override
     public Integer call() {
       Tree source =
-          daemon().post(ForceOption.addTo(Listing.GIT_SOURCES.path(name) + "/sync", force));
+          daemon()
+              .post(
+                  abandon.addTo(
+                      ForceOption.addTo(Listing.GIT_SOURCES.path(name) + "/sync", force)));
       return options.await(this, name, source.at("generation").number(), false);
     }
   }

@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.StoredImageView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
@@ -35,8 +36,10 @@ public final class NodeRemoveCommand extends ClientCommand {
   @Option(
       names = {"-f", "--force"},
       description =
-          "Remove the node even if it is not down, or if tasks, volumes, or pushed images depend on it")
+          "Remove the node even if it is not down, or if tasks or pushed images depend on it")
   private boolean force;
+
+  @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
 
   @Option(
       names = "--drain",
@@ -211,11 +214,14 @@ public final class NodeRemoveCommand extends ClientCommand {
                 "this command is connected to the node; connect to another manager with -H");
           }
         });
-    if (!force) {
-      detail(node.id())
-          .removalBlockers()
-          .forEach(blocker ->
-              problems.add(node.hostname(), blocker + " To remove the node anyway, use --force."));
+    NodeView.Detail detail = detail(node.id());
+    if (!abandon.volumes().containsAll(detail.removalVolumes())) {
+      detail.removalBlockers().forEach(blocker -> problems.add(node.hostname(), blocker));
+      problems.add(
+          node.hostname(),
+          "To remove the node anyway, use --abandon-volume "
+              + String.join(" --abandon-volume ", detail.removalVolumes())
+              + ".");
     }
     problems.requireChecksPassed();
   }
@@ -254,7 +260,9 @@ public final class NodeRemoveCommand extends ClientCommand {
 
   private void delete(String reference, boolean evenIfUp) {
     printWarnings(
-        daemon().delete(ignoreBudget.addTo(ForceOption.addTo(path(reference), evenIfUp))));
+        daemon()
+            .delete(
+                ignoreBudget.addTo(abandon.addTo(ForceOption.addTo(path(reference), evenIfUp)))));
   }
 
   private void printWarnings(Tree response) {

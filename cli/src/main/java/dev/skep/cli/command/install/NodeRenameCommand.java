@@ -3,6 +3,7 @@ package dev.skep.cli.command.install;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.ForceOption;
@@ -12,12 +13,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code skep node rename}, which also renames the node's saved SSH address. */
 @Command(name = "rename", description = "Rename a node")
 public final class NodeRenameCommand extends ClientCommand {
-  @Mixin private ForceOption force = new ForceOption();
+
+  @Option(
+      names = "--force",
+      description = "Rename the node even if a constraint or a mounted path depends on its name")
+  private boolean force;
+
+  @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
 
   @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID")
   private String reference = "";
@@ -36,7 +44,7 @@ public final class NodeRenameCommand extends ClientCommand {
     ChangeReport report =
         daemon()
             .post(
-                force.addTo("/nodes/" + node.id() + "/rename"),
+                abandon.addTo(ForceOption.addTo("/nodes/" + node.id() + "/rename", force)),
                 new NodeView.RenameRequest(name),
                 ChangeReport.class);
     ProblemFormatter.printWarnings(report, invocation().err());

@@ -9,6 +9,7 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DurationConverter;
@@ -63,9 +64,11 @@ public final class ApplyCommand extends ClientCommand {
       names = "--force",
       description =
           "Apply even if a running service is left without an eligible node, an omitted file or"
-              + " --strict opens a port, an omitted file or profile removes something, or all"
-              + " services or stacks are removed")
+              + " --strict opens a port, an omitted file or profile removes something, all"
+              + " services or stacks are removed, an external volume is missing, or a backup loses its password")
   private boolean force;
+
+  @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
 
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
@@ -135,7 +138,8 @@ public final class ApplyCommand extends ClientCommand {
             .build(daemon(), build);
     ChangeReport changes =
         RecordMapper.read(
-            upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force, ignoreBudget),
+            upload.send(
+                daemon(), dryRun, isApplySet ? prune : !noPrune, force, abandon, ignoreBudget),
             ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
     if (!ttl.isZero()) {
@@ -171,7 +175,7 @@ public final class ApplyCommand extends ClientCommand {
           new ManifestUpload(invocation(), manifest, parseOptions, images)
               .withTtl(ttl)
               .build(daemon(), build);
-      report = upload.send(daemon(), dryRun, pruned, force, ignoreBudget);
+      report = upload.send(daemon(), dryRun, pruned, force, abandon, ignoreBudget);
     } catch (CliException | DaemonException e) {
       if (!(e instanceof DaemonException failure
           && (failure.isTransient() || failure.hasCode(ErrorResponse.OUTCOME_UNKNOWN)))) {

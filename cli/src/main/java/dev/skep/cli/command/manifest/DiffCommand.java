@@ -8,6 +8,7 @@ import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ErrorHandler;
@@ -102,7 +103,7 @@ public final class DiffCommand extends ClientCommand {
     boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
     return new ManifestUpload(invocation(), manifest, parseOptions, images)
         .build(daemon(), build)
-        .send(daemon(), true, pruned, false, new IgnoreBudgetOption());
+        .send(daemon(), true, pruned, false, new AbandonVolumeOption(), new IgnoreBudgetOption());
   }
 
   private Tree planSource() {

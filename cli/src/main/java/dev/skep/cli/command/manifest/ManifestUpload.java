@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.IgnoreBudgetOption;
@@ -159,8 +160,9 @@ public final class ManifestUpload {
       boolean dryRun,
       boolean prune,
       boolean force,
+      AbandonVolumeOption abandon,
       IgnoreBudgetOption ignoreBudget) {
-    String path = ignoreBudget.addTo(ForceOption.addTo(path(), force));
+    String path = ignoreBudget.addTo(abandon.addTo(ForceOption.addTo(path(), force)));
     Optional<UnreadManifests> unread =
         prune && manifest.isApplySet(invocation)
             ? Optional.of(manifest.unread(invocation, readResult)).filter(found -> !found.isEmpty())
@@ -267,10 +269,11 @@ public final class ManifestUpload {
   }
 
   /** Deletes the resources that an apply set defines, or performs a dry run. */
-  public ChangeReport remove(DaemonClient daemon, boolean dryRun, ForceOption force) {
+  public ChangeReport remove(DaemonClient daemon, boolean dryRun, boolean force) {
     Tree changes =
         daemon.post(
-            force.addTo(path() + "/removal"), new ApplySetDeleteRequest(objects(state), dryRun));
+            ForceOption.addTo(path() + "/removal", force),
+            new ApplySetDeleteRequest(objects(state), dryRun));
     reportWarnings(changes);
     return RecordMapper.read(changes, ChangeReport.class);
   }

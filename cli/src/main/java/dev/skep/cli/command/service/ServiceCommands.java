@@ -9,6 +9,7 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements the {@code skep service} commands. */
@@ -110,7 +112,14 @@ public final class ServiceCommands extends CommandGroup {
 
   @Command(name = "scale", description = "Scale one or more services")
   static final class Scale extends ClientCommand {
-    @Mixin private ForceOption force = new ForceOption();
+
+    @Option(
+        names = "--force",
+        description = "Scale even if a running service would violate a placement rule")
+    private boolean force;
+
+    @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
+
     @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
     @Parameters(
@@ -137,7 +146,8 @@ public final class ServiceCommands extends CommandGroup {
       try {
         ServiceView.ScaleResponse scaled =
             daemon.post(
-                force.addTo(DaemonClient.servicePath(service) + "/scale"),
+                abandon.addTo(
+                    ForceOption.addTo(DaemonClient.servicePath(service) + "/scale", force)),
                 new ServiceView.ScaleRequest(replicas(specifier.substring(equals + 1))),
                 ServiceView.ScaleResponse.class);
         ProblemFormatter.printWarnings(scaled.warnings(), invocation().err());
@@ -183,7 +193,15 @@ public final class ServiceCommands extends CommandGroup {
 
   @Command(name = "rollback", description = "Revert a service to its previous configuration")
   static final class Rollback extends ClientCommand {
-    @Mixin private ForceOption force = new ForceOption();
+
+    @Option(
+        names = "--force",
+        description =
+            "Roll back even if the service is left without an eligible node or its pushed image")
+    private boolean force;
+
+    @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
+
     @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
     @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
@@ -196,7 +214,10 @@ public final class ServiceCommands extends CommandGroup {
       ChangeReport report =
           RecordMapper.read(
               daemon.post(
-                  ignoreBudget.addTo(force.addTo(DaemonClient.servicePath(service) + "/rollback"))),
+                  ignoreBudget.addTo(
+                      abandon.addTo(
+                          ForceOption.addTo(
+                              DaemonClient.servicePath(service) + "/rollback", force)))),
               ChangeReport.class);
       ProblemFormatter.printWarnings(report, invocation().err());
       println(service);

@@ -5,6 +5,7 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ForceOption;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Parameters;
     name = "update",
     description = "Update a service (tasks are replaced only if the task template changes)")
 final class ServiceUpdateCommand extends ServiceChangeCommand {
-  /** Docker's flag for replacing the tasks. It also confirms a harmful change. */
+  /** Docker's flag for replacing the tasks. It confirms nothing. */
   private static final String FORCE = "force";
 
   @Option(
@@ -34,6 +35,13 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
       description = "Roll back to the previous configuration")
   private boolean rollback;
 
+  @Option(
+      names = "--allow-downtime",
+      description =
+          "Update even if a running service is left without an eligible node or its pushed image")
+  private boolean allowDowntime;
+
+  @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Parameters(paramLabel = "SERVICE", description = "Name, ID or unique ID prefix")
@@ -50,7 +58,7 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
         "env-add", (name, added) -> new EnvironmentResolver(invocation()).resolve(added));
     DaemonClient daemon = daemon();
     String path = DaemonClient.servicePath(service);
-    boolean force = flagValues.getOrDefault(FORCE, List.of()).contains("true");
+
     if (rollback && !Set.of(FORCE).containsAll(flagValues.keySet())) {
       throw CliException.usage("other flags may not be combined with --rollback");
     }
@@ -64,11 +72,14 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
     ChangeReport report =
         RecordMapper.read(
             rollback
-                ? daemon.post(ignoreBudget.addTo(ForceOption.addTo(path + "/rollback", force)))
+                ? daemon.post(withOptions(path + "/rollback"))
                 : daemon.patch(
-                    ignoreBudget.addTo(ForceOption.addTo(path, force)),
-                    new ServiceView.UpdateRequest(flagValues, logins)),
+                    withOptions(path), new ServiceView.UpdateRequest(flagValues, logins)),
             ChangeReport.class);
     return finish(daemon, service, report);
+  }
+
+  private String withOptions(String path) {
+    return ignoreBudget.addTo(abandon.addTo(ForceOption.addTo(path, allowDowntime)));
   }
 }

@@ -3,7 +3,6 @@ package dev.skep.cli.command.stack;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.RemovalPrompt;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.manifest.ChangeFormatter;
@@ -22,7 +21,11 @@ import picocli.CommandLine.Parameters;
 public final class DeleteCommand extends ClientCommand {
   @Mixin private ManifestFiles manifest = new ManifestFiles();
   @Mixin private RemovalPrompt prompt = new RemovalPrompt();
-  @Mixin private ForceOption force = new ForceOption();
+
+  @Option(
+      names = "--force",
+      description = "Delete even if another stack or a running service depends on what is deleted")
+  private boolean force;
 
   @Option(names = "--dry-run", description = "Show what would be deleted (apply sets only)")
   private boolean dryRun;
@@ -59,7 +62,6 @@ public final class DeleteCommand extends ClientCommand {
               + " of a stack");
     }
     List<String> names = stacks.isEmpty() ? List.of(manifest.stackName(invocation())) : stacks;
-    return forEachArgument(
-        names, stack -> StackCommands.remove(this, prompt, stack, false, force.isSet()));
+    return forEachArgument(names, stack -> StackCommands.remove(this, prompt, stack, false, force));
   }
 }

@@ -6,9 +6,9 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.manifest.AppliedRoutes;
@@ -74,7 +74,15 @@ final class StackDeployCommand extends ClientCommand {
   private boolean quiet;
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
-  @Mixin private ForceOption force = new ForceOption();
+
+  @Option(
+      names = "--force",
+      description =
+          "Deploy even if a running service is left without an eligible node, a private port is opened, or a backup loses its password")
+  private boolean force;
+
+  @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
+
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Parameters(paramLabel = "STACK", description = "Stack name")
@@ -94,7 +102,7 @@ final class StackDeployCommand extends ClientCommand {
     DaemonClient daemon = daemon();
     ChangeReport changes =
         RecordMapper.read(
-            upload.send(daemon, false, prune, force.isSet(), ignoreBudget), ChangeReport.class);
+            upload.send(daemon, false, prune, force, abandon, ignoreBudget), ChangeReport.class);
     changes.changes().forEach(change -> describe(change).ifPresent(this::println));
     if (!detach) {
       waitOptions.withQuiet(quiet).awaitStacks(this, List.of(stack), changes);

@@ -3,6 +3,7 @@ package dev.skep.cli.command.stack;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.IgnoreBudgetOption;
@@ -41,7 +42,15 @@ final class StackRollbackCommand extends ClientCommand {
   private boolean wait;
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
-  @Mixin private ForceOption force = new ForceOption();
+
+  @Option(
+      names = "--force",
+      description =
+          "Roll back even if a service is left without an eligible node or its pushed image, a private port is opened, a backup loses its password, or a Git source reverts the change")
+  private boolean force;
+
+  @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
+
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Override
@@ -49,7 +58,9 @@ final class StackRollbackCommand extends ClientCommand {
     DaemonClient daemon = daemon();
     ChangeReport changes =
         daemon.post(
-            ignoreBudget.addTo(force.addTo(DaemonClient.stackPath(stack) + "/rollback")),
+            ignoreBudget.addTo(
+                abandon.addTo(
+                    ForceOption.addTo(DaemonClient.stackPath(stack) + "/rollback", force))),
             new StackView.RollbackRequest(to, dryRun),
             ChangeReport.class);
     ProblemFormatter.printWarnings(changes, invocation().err());

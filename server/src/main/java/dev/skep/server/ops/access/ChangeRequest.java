@@ -2,6 +2,7 @@ package dev.skep.server.ops.access;
 
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectChange.Action;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.PolicyViolation;
@@ -50,7 +51,8 @@ import org.jspecify.annotations.Nullable;
  * @param stack the name of the target stack, or empty if the request is not for a stack
  * @param set the name of the target apply set, or empty if the request is not for an apply set
  * @param locator maps a policy violation to its position in the user's files
- * @param force whether to commit a change even if one of its warnings requires force
+ * @param consent the harmful consequences that the requester accepts
+ * @param advice describes how the requester gives a consent, for the message of a rejection
  * @param ignoreBudget whether the request's rollouts and drains ignore disruption budgets
  * @param bookkeeping adds the daemon's own records to a transaction that has been authorized
  */
@@ -61,7 +63,8 @@ public record ChangeRequest(
     String stack,
     String set,
     Function<PolicyViolation, Position> locator,
-    boolean force,
+    Consent consent,
+    Function<Consent, String> advice,
     boolean ignoreBudget,
     UnaryOperator<AdmissionFunction> bookkeeping) {
   /** Maximum number of policy violations to report, so that the list fits on one screen. */
@@ -70,7 +73,16 @@ public record ChangeRequest(
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   public ChangeRequest withTarget(String newStack, String newSet) {
     return new ChangeRequest(
-        cluster, principal, notes, newStack, newSet, locator, force, ignoreBudget, bookkeeping);
+        cluster,
+        principal,
+        notes,
+        newStack,
+        newSet,
+        locator,
+        consent,
+        advice,
+        ignoreBudget,
+        bookkeeping);
   }
 
   /**
@@ -79,25 +91,54 @@ public record ChangeRequest(
    */
   public ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
     return new ChangeRequest(
-        cluster, principal, notes, stack, set, newLocator, force, ignoreBudget, bookkeeping);
+        cluster,
+        principal,
+        notes,
+        stack,
+        set,
+        newLocator,
+        consent,
+        advice,
+        ignoreBudget,
+        bookkeeping);
   }
 
   /** Returns a copy of this request that is forced, or is not. */
-  public ChangeRequest withForce(boolean newForce) {
+  public ChangeRequest withForce(boolean force) {
+    return withConsent(Consent.of(force));
+  }
+
+  /** Returns a copy of this request that accepts other harmful consequences. */
+  public ChangeRequest withConsent(Consent given) {
     return new ChangeRequest(
-        cluster, principal, notes, stack, set, locator, newForce, ignoreBudget, bookkeeping);
+        cluster, principal, notes, stack, set, locator, given, advice, ignoreBudget, bookkeeping);
+  }
+
+  /** Returns a copy of this request for a client that does not confirm with the usual flags. */
+  public ChangeRequest withAdvice(Function<Consent, String> newAdvice) {
+    return new ChangeRequest(
+        cluster,
+        principal,
+        notes,
+        stack,
+        set,
+        locator,
+        consent,
+        newAdvice,
+        ignoreBudget,
+        bookkeeping);
   }
 
   /** Returns a copy of this request that ignores disruption budgets, or does not. */
   public ChangeRequest withIgnoreBudget(boolean ignore) {
     return new ChangeRequest(
-        cluster, principal, notes, stack, set, locator, force, ignore, bookkeeping);
+        cluster, principal, notes, stack, set, locator, consent, advice, ignore, bookkeeping);
   }
 
   /** Returns a copy of this request that adds records to its transaction. */
   public ChangeRequest withBookkeeping(UnaryOperator<AdmissionFunction> records) {
     return new ChangeRequest(
-        cluster, principal, notes, stack, set, locator, force, ignoreBudget, records);
+        cluster, principal, notes, stack, set, locator, consent, advice, ignoreBudget, records);
   }
 
   /** Starts a request that has no target and is not forced. */
@@ -109,7 +150,8 @@ public record ChangeRequest(
         "",
         "",
         _ -> Position.NONE,
-        false,
+        Consent.NONE,
+        Consent::advice,
         false,
         UnaryOperator.identity());
   }
@@ -177,14 +219,19 @@ public record ChangeRequest(
         .thenApply(this::noted);
   }
 
-  /**
-   * Like {@link #submit}, but rejects a warning that requires force unless the request is forced.
-   */
+  /** Like {@link #submit}, but rejects a warning that the consent does not cover. */
   public CompletionStage<SubmitResult> submitConfirmed(AdmissionFunction admission) {
-    AdmissionFunction checked = authorized(admission);
     return cluster
-        .submit(actor(), principal.access(), force ? checked : ImpactReview.rejectingHarm(checked))
+        .submit(actor(), principal.access(), confirmed(authorized(admission)))
         .thenApply(this::noted);
+  }
+
+  private AdmissionFunction confirmed(AdmissionFunction admission) {
+    return (state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      consent.require(admitted.warnings(), advice);
+      return admitted;
+    };
   }
 
   private SubmitResult noted(SubmitResult result) {
@@ -208,17 +255,14 @@ public record ChangeRequest(
 
   /**
    * Runs an admission operation and commits the result, computing the warnings from the outcome.
-   * Unless the request is forced, it is rejected if it leaves a running service without an eligible
-   * node or has another consequence that requires force.
+   * Without consent, it is rejected if it leaves a running service without an eligible node or has
+   * another consequence that requires force.
    */
   public CompletionStage<ChangeReport> commit(
       AdmissionFunction admission, Function<SubmitResult, List<Problem>> warnings) {
     AdmissionFunction checked = ImpactReview.withEligibilityCheck(authorized(admission));
     return cluster
-        .submit(
-            actor(),
-            principal.access(),
-            bookkeeping.apply(force ? checked : ImpactReview.rejectingHarm(checked)))
+        .submit(actor(), principal.access(), bookkeeping.apply(confirmed(checked)))
         .thenApply(this::noted)
         .thenApply(result ->
             toReport(
@@ -310,7 +354,7 @@ public record ChangeRequest(
     admitted.warnings().forEach(it -> reasons.put(it.message(), it.reason().wireName()));
     // The lines that summarize the other warnings have no reason.
     Stream<ManifestProblem> consequences =
-        ImpactReview.warnings(admitted, force).stream()
+        ImpactReview.warnings(admitted, consent).stream()
             .map(line ->
                 new ManifestProblem("warning", "", 0, 0, line, reasons.getOrDefault(line, "")));
     return Stream.concat(violations(admitted).map(ManifestProblem::of), consequences).toList();

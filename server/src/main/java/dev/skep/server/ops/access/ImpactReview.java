@@ -2,7 +2,7 @@ package dev.skep.server.ops.access;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.node.PinnedTaskWarnings;
 import dev.skep.api.model.ChangeRisk;
@@ -123,8 +123,18 @@ public final class ImpactReview {
    */
   public static Stream<AdmissionWarning> strandedTasks(
       ClusterState state, Transaction transaction, Instant now, Set<String> reported) {
-    return StrandedTaskCheck.of(
-            state, transaction, now, timeBudget(RULE_CHECK_TIMEOUT, MAX_RULE_CHECK_TIME))
+    return strandedTasks(
+        state, transaction, now, reported, timeBudget(RULE_CHECK_TIMEOUT, MAX_RULE_CHECK_TIME));
+  }
+
+  /** A check that runs out of time has not shown that the change is safe, so it requires force. */
+  static Stream<AdmissionWarning> strandedTasks(
+      ClusterState state,
+      Transaction transaction,
+      Instant now,
+      Set<String> reported,
+      BooleanSupplier hasTime) {
+    return StrandedTaskCheck.of(state, transaction, now, hasTime)
         .map(stranded ->
             stranded.entrySet().stream()
                 .filter(it -> !reported.contains(it.getKey()))
@@ -138,8 +148,8 @@ public final class ImpactReview {
             Stream.of(
                 new AdmissionWarning(
                     ChangeRisk.NO_ELIGIBLE_NODE,
-                    "the check of the placement rules of running tasks timed out; run 'skep status' after the change",
-                    false)));
+                    "the check of the placement rules of running tasks timed out, so the change might leave a service without a node; try again when the manager is less busy, or change fewer services at a time",
+                    true)));
   }
 
   /** Warns about each floating address that a transaction leaves without a node. */
@@ -195,15 +205,6 @@ public final class ImpactReview {
             .isEmpty();
   }
 
-  /** Returns an operation that rejects the request if one of its warnings requires force. */
-  static AdmissionFunction rejectingHarm(AdmissionFunction admission) {
-    return (state, request) -> {
-      AdmittedRequest admitted = admission.evaluate(state, request);
-      Rejection.requireForce(false, admitted.warnings());
-      return admitted;
-    };
-  }
-
   /** Returns the messages of the warnings that require force. */
   public static List<String> harms(AdmittedRequest admitted) {
     return truncate(admitted.warnings().stream().filter(AdmissionWarning::requiresForce));
@@ -212,16 +213,19 @@ public final class ImpactReview {
   /**
    * Returns the messages of all warnings, starting with those that require force.
    *
-   * @param force whether the request is forced; if not, a last message says that it has to be
+   * @param consent what the request accepts; if that is not enough, a last message has the flags
    */
-  public static List<String> warnings(AdmittedRequest admitted, boolean force) {
+  public static List<String> warnings(AdmittedRequest admitted, Consent consent) {
     List<String> messages =
         truncate(
             admitted.warnings().stream()
                 .sorted(Comparator.comparing(warning -> !warning.requiresForce())));
-    return force || harms(admitted).isEmpty()
+    return admitted.warnings().stream().allMatch(consent::covers)
         ? messages
-        : Stream.concat(messages.stream(), Stream.of("this change requires --force")).toList();
+        : Stream.concat(
+                messages.stream(),
+                Stream.of("this change requires " + Consent.neededFor(admitted.warnings()).flags()))
+            .toList();
   }
 
   /** Returns the warnings that the user has not already confirmed with force, and then others. */

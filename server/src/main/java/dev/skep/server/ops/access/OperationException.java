@@ -14,6 +14,7 @@ import dev.skep.server.leader.image.ImageTransferException;
 import dev.skep.server.leader.volume.VolumeException;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +64,7 @@ public final class OperationException extends RuntimeException {
   private final Reason reason;
   private final String dockerMessage;
   private final transient List<ManifestProblem> problems;
+  private final transient Rejection.@Nullable ForceRequired unconfirmed;
 
   public OperationException(Reason reason, String message, String dockerMessage) {
     this(reason, message, dockerMessage, List.of());
@@ -70,11 +72,26 @@ public final class OperationException extends RuntimeException {
 
   private OperationException(
       Reason reason, String message, String dockerMessage, List<ManifestProblem> problems) {
+    this(reason, message, dockerMessage, problems, null);
+  }
+
+  private OperationException(
+      Reason reason,
+      String message,
+      String dockerMessage,
+      List<ManifestProblem> problems,
+      Rejection.@Nullable ForceRequired unconfirmed) {
     // These are expected outcomes, so skip the cost of capturing a stack trace.
     super(message, null, false, false);
     this.reason = reason;
     this.dockerMessage = dockerMessage;
     this.problems = problems;
+    this.unconfirmed = unconfirmed;
+  }
+
+  /** Returns the harmful consequences, if the request failed because it did not confirm them. */
+  public Optional<Rejection.ForceRequired> unconfirmed() {
+    return Optional.ofNullable(unconfirmed);
   }
 
   public static OperationException invalidManifest(List<Problem> problems) {
@@ -171,7 +188,12 @@ public final class OperationException extends RuntimeException {
         rejection.hint().isEmpty() || rejection instanceof Rejection.NotFound
             ? rejection.hint()
             : "\n" + rejection.hint();
-    return new OperationException(reason, rejection.message() + hint, rejection.message());
+    return new OperationException(
+        reason,
+        rejection.message() + hint,
+        rejection.message(),
+        List.of(),
+        rejection instanceof Rejection.ForceRequired harm ? harm : null);
   }
 
   private static OperationException fromStore(StoreException failure) {

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.git;
 
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.gitsync.GitSourceAdmission;
 import dev.skep.admission.gitsync.Handover;
@@ -204,8 +205,8 @@ public final class GitSourceOperations {
   }
 
   /** Requests that the current commit is applied again, and returns the resulting state. */
-  public CompletionStage<ClusterState> sync(String ref, boolean force) {
-    return change((state, request) -> GitSourceAdmission.sync(state, request, ref, force));
+  public CompletionStage<ClusterState> sync(String ref, Consent consent) {
+    return change((state, request) -> GitSourceAdmission.sync(state, request, ref, consent));
   }
 
   /** Suspends or resumes a source, and returns the resulting state. */

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.git;
 
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.gitsync.DriftReport;
 import dev.skep.admission.gitsync.Handover;
@@ -12,6 +13,7 @@ import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.GitSync;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.state.ClusterState;
@@ -128,7 +130,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       notApplied(
           sync,
           raced ? RolloutOutcome.BLOCKED : RolloutOutcome.REJECTED,
-          problems(attempt.source(), OperationException.of(e)),
+          problems(OperationException.of(e)),
           cause(OperationException.of(e)));
     }
   }
@@ -149,7 +151,10 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
   private void apply(SyncAdmission sync, ReadResult manifests) throws InterruptedException {
     GitSource source = sync.attempt().source();
     ChangeRequest change =
-        ChangeRequest.of(cluster, source, sync.commit().id()).withForce(sync.attempt().isForced());
+        ChangeRequest.of(cluster, source, sync.commit().id())
+            .withConsent(new Consent(sync.attempt().isForced(), sync.attempt().abandonedVolumes()))
+            .withAdvice(needed ->
+                "run 'skep git sync %s %s'".formatted(needed.flags(), source.meta().name()));
     ReadResult.Accepted accepted = ApplyOperation.prepare(change, manifests);
     RouteSecretCheck.check(change, accepted, Set.of());
     String digest = digest(accepted);
@@ -240,14 +245,17 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
   }
 
   /** Returns the errors of a rejection, followed by its warnings. */
-  private static List<String> problems(GitSource source, OperationException failure) {
-    if (failure.reason() == OperationException.Reason.FORCE_REQUIRED) {
+  private static List<String> problems(OperationException failure) {
+    if (failure.unconfirmed().isPresent()) {
       // Each problem is stored as one line of limited length, and the first is the summary.
-      String remedy =
-          "fix the commit, or to confirm, run 'skep git sync --force %s'"
-              .formatted(source.meta().name());
+      String remedy = "fix the commit, or to confirm, " + failure.unconfirmed().get().advice();
       List<String> reasons = failure.dockerMessage().lines().toList();
-      return Stream.concat(Stream.of(reasons.getFirst() + "; " + remedy), reasons.stream().skip(1))
+      String summary = reasons.getFirst() + "; " + remedy;
+      return Stream.concat(
+              summary.length() <= GitSync.MAX_LINE_LENGTH
+                  ? Stream.of(summary)
+                  : Stream.of(reasons.getFirst(), remedy),
+              reasons.stream().skip(1))
           .toList();
     } else if (failure.problems().isEmpty()) {
       return List.of(SourceManifests.relativize(String.valueOf(failure.getMessage())));
@@ -298,8 +306,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
                   .compare(state, accepted));
     } catch (OperationException | RejectedException e) {
       String problem =
-          "the commit can no longer be applied: "
-              + problems(source, OperationException.of(e)).getFirst();
+          "the commit can no longer be applied: " + problems(OperationException.of(e)).getFirst();
       return List.of(
           new GitSource.Difference(Kind.GITSOURCE, source.meta().name(), "", problem, ""));
     }

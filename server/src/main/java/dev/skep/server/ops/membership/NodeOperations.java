@@ -1,5 +1,6 @@
 package dev.skep.server.ops.membership;
 
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.gitsync.DriftWarnings;
@@ -62,6 +63,7 @@ public final class NodeOperations {
 
   /**
    * Replaces a node's role, availability and labels, provided that it still has the given version.
+   * A change that needs consent is rejected, because the Docker API cannot give it.
    */
   public CompletionStage<?> replace(
       String ref,
@@ -71,7 +73,8 @@ public final class NodeOperations {
       Map<String, String> labels) {
     return authorizer
         .change()
-        .submit((state, request) -> {
+        .withAdvice(needed -> "repeat it with 'skep node update %s'".formatted(needed.flags()))
+        .commit((state, request) -> {
           Node node = ObjectLookup.node(state, ref);
           OperationException.requireVersion(node, version);
           List<String> removed =
@@ -86,19 +89,23 @@ public final class NodeOperations {
         });
   }
 
-  /** Renames a node. Without {@code force}, no service may depend on either name. */
-  public CompletionStage<ChangeReport> rename(String ref, String name, boolean force) {
+  /** Renames a node. Without consent, no service may depend on either name. */
+  public CompletionStage<ChangeReport> rename(String ref, String name, Consent consent) {
     return authorizer
         .change()
-        .withForce(force)
+        .withConsent(consent)
         .commit((state, request) -> NodeRename.admit(state, request, ref, name));
   }
 
-  /** Removes a node. Without {@code force}, the node must be down. */
-  public CompletionStage<ChangeReport> remove(String ref, boolean force, boolean ignoreBudget) {
+  /** Removes a node. Without force, the node must be down. */
+  public CompletionStage<ChangeReport> remove(String ref, Consent consent, boolean ignoreBudget) {
+    boolean force = consent.force();
     return authorizer
         .change()
-        .withForce(force)
+        .withConsent(consent)
+        .withAdvice(needed ->
+            "run 'skep node rm %s %s'"
+                .formatted(new Consent(force || needed.force(), needed.volumes()).flags(), ref))
         .commit((state, request) -> NodeAdmission.remove(state, request, ref, force, ignoreBudget));
   }
 

@@ -96,9 +96,9 @@ public record RollbackImageCheck(ImageConnector connector) {
   private static AdmissionWarning uncheckedWarning(ServiceSpec spec, PushedImage image) {
     return new AdmissionWarning(
         ChangeRisk.IMAGE_UNAVAILABLE,
-        "cannot check whether a node still has image %s; watch the rollback with 'skep service ps %s'"
+        "cannot check whether a node still has image %s of service %s; try again when 'skep image ls' responds"
             .formatted(image.displayName(), spec.name()),
-        false);
+        true);
   }
 
   private static Stream<ServiceSpec> specsWithAnotherImage(

@@ -1,7 +1,7 @@
 package dev.skep.server.ops.stacks;
 
 import dev.skep.admission.decision.AdmissionWarning;
-import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -50,6 +50,9 @@ import org.slf4j.LoggerFactory;
 public final class ServiceOperations {
   private static final Logger LOG = LoggerFactory.getLogger(ServiceOperations.class);
 
+  /** The flag that forces {@code service update}, whose {@code --force} only replaces tasks. */
+  private static final String ALLOW_DOWNTIME = "--allow-downtime";
+
   private final Authorizer authorizer;
   private final ImageLookup images;
   private final RollbackImageCheck imageCheck;
@@ -78,12 +81,17 @@ public final class ServiceOperations {
   /**
    * Updates a service. The flags are applied to the service spec that is current at commit time.
    *
-   * @param force whether to accept that the service is left without an eligible node
+   * @param consent the harmful consequences to accept. The flag that replaces the tasks accepts
+   *     none.
    */
   public CompletionStage<ChangeReport> update(
-      String ref, ServiceView.UpdateRequest body, boolean force, boolean ignoreBudget) {
+      String ref, ServiceView.UpdateRequest body, Consent consent, boolean ignoreBudget) {
     ChangeRequest change =
-        authorizer.changeStacks().withForce(force).withIgnoreBudget(ignoreBudget);
+        authorizer
+            .changeStacks()
+            .withConsent(consent)
+            .withAdvice(needed -> "use " + needed.flags(ALLOW_DOWNTIME))
+            .withIgnoreBudget(ignoreBudget);
     return withImage(
         change,
         RequestLogins.of(body.logins()),
@@ -158,12 +166,11 @@ public final class ServiceOperations {
   /**
    * Sets the number of replicas of a replicated service.
    *
-   * @param force whether to accept that the service is no longer pinned to its volumes, or that
-   *     another service violates a placement rule
+   * @param consent the harmful consequences to accept
    */
   public CompletionStage<ServiceView.ScaleResponse> scale(
-      String ref, long replicas, boolean force) {
-    ChangeRequest change = authorizer.changeStacks().withForce(force);
+      String ref, long replicas, Consent consent) {
+    ChangeRequest change = authorizer.changeStacks().withConsent(consent);
     return change
         .submitConfirmed(
             change.forManaged(
@@ -186,18 +193,25 @@ public final class ServiceOperations {
   /**
    * Restores a service's previous spec.
    *
-   * @param force whether to accept that the service is left without an eligible node, or that no
-   *     node has its pushed image
+   * @param consent the harmful consequences to accept
    */
-  public CompletionStage<ChangeReport> rollback(String ref, boolean force, boolean ignoreBudget) {
+  public CompletionStage<ChangeReport> rollback(String ref, Consent consent, boolean ignoreBudget) {
     ChangeRequest change =
-        authorizer.changeStacks().withForce(force).withIgnoreBudget(ignoreBudget);
+        authorizer
+            .changeStacks()
+            .withConsent(consent)
+            .withAdvice(needed -> rollbackAdvice(ref, needed))
+            .withIgnoreBudget(ignoreBudget);
     return imageCheck
         .addTo(
             change,
             ImpactReview.withDriftCheck(
                 (state, request) -> ServiceAdmission.rollback(state, request, ref)))
         .thenCompose(rollback -> change.commit(change.forManaged(Kind.SERVICE, ref, rollback)));
+  }
+
+  private static String rollbackAdvice(String ref, Consent needed) {
+    return "run 'skep service rollback %s %s'".formatted(needed.flags(), ref);
   }
 
   /** Promotes a service's canary, so that its update continues. */
@@ -276,24 +290,27 @@ public final class ServiceOperations {
    */
   public CompletionStage<Created> createFromSpec(
       ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
-    ChangeRequest change = authorizer.changeStacks();
+    ChangeRequest change =
+        authorizer
+            .changeStacks()
+            .withAdvice(needed ->
+                "deploy the service with 'skep stack deploy %s'".formatted(needed.flags()));
     return submit(
             change,
             auth,
-            (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
+            ImpactReview.withEligibilityCheck(
+                (state, request) -> ServiceAdmission.create(state, request, spec.apply(state))))
         .thenApply(result ->
             new Created(ChangeRequest.createdId(result, Kind.SERVICE), messages(change, result)));
   }
 
   /**
-   * Returns the policy violations of a committed change, the consequences that would require force,
-   * and overridden image settings. Other advice is omitted, so that the responses to ordinary
-   * requests equal Swarm's.
+   * Returns the policy violations of a committed change, and overridden image settings. Other
+   * advice is omitted, so that the responses to ordinary requests equal Swarm's.
    */
   private static List<String> messages(ChangeRequest change, SubmitResult result) {
     return Stream.of(
             change.violations(result.admitted()).map(Problem::message),
-            ImpactReview.harms(result.admitted()).stream(),
             result.admitted().warnings().stream()
                 .filter(warning -> warning.reason() == ChangeRisk.IMAGE_UPDATE_FORCED)
                 .map(AdmissionWarning::message))
@@ -303,31 +320,27 @@ public final class ServiceOperations {
 
   /**
    * Replaces a service's spec, provided that the service still has the given version. A change that
-   * takes a bound volume from the service is rejected.
+   * needs consent is rejected, because the Docker API cannot give it.
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
-   * @return the policy violations, and the other consequences for which the native API would
-   *     require force
+   * @return the warnings for the client
    */
   public CompletionStage<List<String>> replace(
       String ref,
       long version,
       ImageAuth auth,
       Optional<Function<ClusterState, ServiceEdit>> edit) {
-    ChangeRequest change = authorizer.changeStacks();
+    ChangeRequest change =
+        authorizer
+            .changeStacks()
+            .withAdvice(
+                needed -> edit.isPresent() ? updateAdvice(needed) : rollbackAdvice(ref, needed));
     CompletionStage<AdmissionFunction> admission =
         edit.isPresent()
-            ? CompletableFuture.completedStage(
-                keepingVolumes(
-                    "'skep service update --force', 'skep service scale --force', or 'skep stack deploy --force'",
-                    (state, request) ->
-                        ServiceAdmission.updateOrTouch(
-                            state, request, ref, edit.get().apply(state))))
+            ? CompletableFuture.completedStage((state, request) ->
+                ServiceAdmission.updateOrTouch(state, request, ref, edit.get().apply(state)))
             : imageCheck.addTo(
-                change,
-                keepingVolumes(
-                    "'skep service rollback --force " + ref + "'",
-                    (state, request) -> ServiceAdmission.rollback(state, request, ref)));
+                change, (state, request) -> ServiceAdmission.rollback(state, request, ref));
     return admission
         .thenCompose(replacement ->
             submit(
@@ -342,28 +355,15 @@ public final class ServiceOperations {
         .thenApply(result -> messages(change, result));
   }
 
-  /**
-   * Returns an operation that rejects a change that abandons a volume, which is the only
-   * consequence for which {@link ServiceAdmission} requires force.
-   *
-   * @param commands the commands that can force the change
-   */
-  private static AdmissionFunction keepingVolumes(String commands, AdmissionFunction admission) {
-    return (state, request) -> {
-      AdmittedRequest admitted = admission.evaluate(state, request);
-      List<String> harms = ImpactReview.harms(admitted);
-      if (!harms.isEmpty()) {
-        throw Rejection.failedPrecondition(
-            "%s. The service was not changed. To make this change anyway, use %s"
-                .formatted(String.join("\n", harms), commands));
-      }
-      return admitted;
-    };
+  private static String updateAdvice(Consent needed) {
+    return "repeat it with 'skep service update %s', or for a stack with 'skep stack deploy %s'"
+        .formatted(needed.flags(ALLOW_DOWNTIME), needed.flags());
   }
 
   private static CompletionStage<SubmitResult> submit(
       ChangeRequest change, ImageAuth auth, AdmissionFunction admission) {
-    return withLogins(change, loginsOf(change, auth), admission).thenCompose(change::submit);
+    return withLogins(change, loginsOf(change, auth), admission)
+        .thenCompose(change::submitConfirmed);
   }
 
   private static RequestLogins loginsOf(ChangeRequest change, ImageAuth auth) {

@@ -2,6 +2,7 @@ package dev.skep.server.ops.stacks;
 
 import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -35,7 +36,7 @@ import java.util.stream.Stream;
 /**
  * Applies manifests to stacks and apply sets. A dry run only reports what would change. A change
  * that leaves a running service without an eligible node, or prunes a whole apply set, is rejected
- * unless {@code force} is set.
+ * without the requester's {@link Consent}.
  */
 public final class StackOperations {
   private final Authorizer authorizer;
@@ -59,9 +60,9 @@ public final class StackOperations {
 
   /** Applies the Compose files of a stack in one transaction. */
   public CompletionStage<ChangeReport> apply(
-      String stack, ApplyRequest files, boolean force, boolean ignoreBudget) {
+      String stack, ApplyRequest files, Consent consent, boolean ignoreBudget) {
     return ApplyOperation.execute(
-        authorizer.changeStack(stack).withForce(force).withIgnoreBudget(ignoreBudget),
+        authorizer.changeStack(stack).withConsent(consent).withIgnoreBudget(ignoreBudget),
         images,
         httpProxy,
         files);
@@ -69,12 +70,12 @@ public final class StackOperations {
 
   /** Applies the manifests of an apply set in one transaction. */
   public CompletionStage<ChangeReport> applySet(
-      String set, ApplyRequest files, boolean force, boolean ignoreBudget) {
+      String set, ApplyRequest files, Consent consent, boolean ignoreBudget) {
     return ApplyOperation.execute(
         authorizer
             .changeStacks()
             .withTarget("", set)
-            .withForce(force)
+            .withConsent(consent)
             .withIgnoreBudget(ignoreBudget),
         images,
         httpProxy,
@@ -86,10 +87,10 @@ public final class StackOperations {
    * node has one of its pushed images.
    */
   public CompletionStage<ChangeReport> rollback(
-      String stack, StackView.RollbackRequest body, boolean force, boolean ignoreBudget) {
+      String stack, StackView.RollbackRequest body, Consent consent, boolean ignoreBudget) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
     ChangeRequest change =
-        authorizer.changeStack(stack).withForce(force).withIgnoreBudget(ignoreBudget);
+        authorizer.changeStack(stack).withConsent(consent).withIgnoreBudget(ignoreBudget);
     return imageCheck
         .addTo(change, (state, request) -> StackAdmission.rollback(state, request, stack, revision))
         .thenCompose(rollback -> change.commitOrPreview(body.dryRun(), rollback, List.of()));

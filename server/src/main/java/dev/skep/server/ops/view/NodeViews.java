@@ -42,12 +42,13 @@ public final class NodeViews {
     ClusterState state = health.state();
     NodeView view = of(health, node, self, alarms);
     Optional<Cluster.Trust> trust = state.cluster().map(Cluster::trust);
+    List<AdmissionWarning> harms =
+        DataLossWarnings.ofNodeRemovalAfterDrain(state, node).stream()
+            .filter(AdmissionWarning::requiresForce)
+            .toList();
     List<String> blockers =
-        AdmissionWarning.truncate(
-            DataLossWarnings.ofNodeRemovalAfterDrain(health.state(), node).stream()
-                .filter(AdmissionWarning::requiresForce)
-                .map(AdmissionWarning::message)
-                .toList());
+        AdmissionWarning.truncate(harms.stream().map(AdmissionWarning::message).toList());
+    List<String> volumes = harms.stream().flatMap(it -> it.volumes().stream()).toList();
     BudgetForecast budgets = new BudgetForecast(state, health.now());
     List<NodeView.Member> members =
         DisruptionBudget.tasksOn(state, node.id()).stream()
@@ -59,7 +60,7 @@ public final class NodeViews {
     Node.Tls tls = node.description().tls();
     if (tls == null || trust.isEmpty()) {
       String root = trust.map(Cluster.Trust::caCertificate).orElse("");
-      return new NodeView.Detail(view, root, root, blockers, members, obstacle, addresses);
+      return new NodeView.Detail(view, root, root, blockers, volumes, members, obstacle, addresses);
     }
     ClusterRoots roots = new ClusterRoots(trust.get());
     return new NodeView.Detail(
@@ -67,6 +68,7 @@ public final class NodeViews {
         roots.certificateOf(tls.trustRoot()).orElse(""),
         roots.certificateOf(tls.issuer()).orElse(""),
         blockers,
+        volumes,
         members,
         obstacle,
         addresses);

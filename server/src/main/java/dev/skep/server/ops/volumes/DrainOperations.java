@@ -63,8 +63,7 @@ public final class DrainOperations {
    *
    * @param dryRun whether to change nothing. Only a dry run measures the space for all moves,
    *     because a measurement visits every file.
-   * @param force whether to accept that a service without pinned volumes is left without a node,
-   *     and, with {@code replace}, that a move deletes a volume that is not a previous copy
+   * @param force whether to accept that a service without pinned volumes is left without a node
    * @param ignoreBudget whether the drain ignores disruption budgets
    */
   public CompletionStage<DrainView> advance(
@@ -77,7 +76,7 @@ public final class DrainOperations {
       if (!ignoreBudget) {
         NodeAdmission.requireDrainable(state, preview(state), node, true);
       }
-      DrainPlan plan = plan(state, node, options, force, dryRun);
+      DrainPlan plan = plan(state, node, options, dryRun);
       Rejection.requireForce(force, harms(state, node, plan));
       List<String> starting = findStarting(state, node, plan);
       if (dryRun || !starting.isEmpty()) {
@@ -89,7 +88,7 @@ public final class DrainOperations {
                   (latest, request) -> drain(latest, request, node, ignoreBudget))
               : startAgreed(plan.moves().getFirst(), options, ignoreBudget);
       AdmittedRequest done = change.submitConfirmed(step).toCompletableFuture().join().admitted();
-      return view(state, node, plan, starting, ImpactReview.warnings(done, true));
+      return view(state, node, plan, starting, ImpactReview.warnings(done, change.consent()));
     });
   }
 
@@ -116,10 +115,8 @@ public final class DrainOperations {
         .toList();
   }
 
-  private DrainPlan plan(
-      ClusterState state, Node node, DrainView.Request options, boolean force, boolean dryRun) {
-    Replace replace =
-        !options.replace() ? Replace.NONE : force ? Replace.ANY : Replace.PREVIOUS_COPIES;
+  private DrainPlan plan(ClusterState state, Node node, DrainView.Request options, boolean dryRun) {
+    Replace replace = options.replace() ? Replace.PREVIOUS_COPIES : Replace.NONE;
     BiPredicate<String, Node> agreed = (name, target) -> dryRun || isAgreed(options, name, target);
     DrainPlan unmeasured = DrainPlanner.plan(state, node, replace, agreed, UNMEASURED);
     // These checks come first, because a problem on the drained node would exclude every target.

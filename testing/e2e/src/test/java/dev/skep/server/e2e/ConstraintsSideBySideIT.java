@@ -142,9 +142,14 @@ class ConstraintsSideBySideIT {
         action,
         services -> {
           Instant begin = Instant.now();
-          services.forEach(service -> service.changeZone("bb"));
           Service swarm = services.getFirst();
           Service skep = services.getLast();
+          swarm.changeZone("bb");
+          // skep rejects the typo unless its own command confirms it.
+          String update =
+              "service update -d --allow-downtime --constraint-rm %1$sa --constraint-add %1$sbb %2$s"
+                  .formatted(ZONE, skep.name);
+          RealCluster.skep(cluster.host(1), update.split(" ")).orThrow();
           cluster.await(
               "Swarm to stall",
               () ->

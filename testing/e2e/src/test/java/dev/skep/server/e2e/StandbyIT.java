@@ -116,7 +116,8 @@ class StandbyIT {
     Path stack = shared.resolve("stack.yml");
     Files.writeString(
         stack, Files.readString(stack).replace("{data: {}}", "{data: {name: " + diverged + "}}"));
-    skep(cluster.host(1), "apply", "--force", "--wait", "-f", stack.toString()).orThrow();
+    skep(cluster.host(1), "apply", "--abandon-volume", VOLUME, "--wait", "-f", stack.toString())
+        .orThrow();
     acknowledgedOn(host);
   }
 
