@@ -73,6 +73,7 @@ final class TaskReconciler {
   private final StartupProbe startupProbe;
   private final TaskLifecycle lifecycle;
   private final RemovalDelay removalDelay;
+  private final ForeignWriterWait foreignWriters;
   private final Function<AssignedTask, String> pinnedHoldReason;
 
   /** Lock held while a report is sent, to keep reports in order. */
@@ -123,6 +124,7 @@ final class TaskReconciler {
         new TaskLifecycle(
             taskExecutor.runtime(), healthChecks, scheduler, this::onContainerChanged);
     this.removalDelay = new RemovalDelay(anyStopping, scheduler, this::wake);
+    this.foreignWriters = new ForeignWriterWait(taskExecutor.runtime(), scheduler);
   }
 
   Id id() {
@@ -378,7 +380,10 @@ final class TaskReconciler {
 
   private String holdReason(AssignedTask task) {
     String reason = task.pinned() ? pinnedHoldReason.apply(task) : "";
-    return reason.isEmpty() ? taskExecutor.holdReason(task) : reason;
+    if (reason.isEmpty()) {
+      reason = taskExecutor.holdReason(task);
+    }
+    return reason.isEmpty() ? foreignWriters.holdReason() : reason;
   }
 
   private LeaseStatus updateLease(@Nullable AssignedTask task) {
@@ -429,7 +434,8 @@ final class TaskReconciler {
       record.recordSkippedStart();
       return;
     }
-    if (!taskExecutor.stampVolumes(id)) {
+    @Nullable AssignedTask task = record.assigned();
+    if ((task != null && foreignWriters.blocksStart(task)) || !taskExecutor.stampVolumes(id)) {
       record.recordSkippedStart();
       return;
     }

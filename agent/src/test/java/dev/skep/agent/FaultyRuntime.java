@@ -3,6 +3,7 @@ package dev.skep.agent;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.ForeignWriter;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.LogStore;
 import dev.skep.agent.runtime.NodeStorage;
@@ -81,6 +82,10 @@ public final class FaultyRuntime implements ContainerRuntime {
 
   public volatile String diskFailure = "";
   public volatile Runnable duringDiskCheck = () -> {};
+
+  /** The container that writes to the volumes of all tasks, or null if there is none. */
+  volatile @Nullable ForeignWriter foreignWriter;
+
   final Set<String> missingPaths = ConcurrentHashMap.newKeySet();
   final Map<String, Finding> hostPaths = new ConcurrentHashMap<>();
 
@@ -242,6 +247,11 @@ public final class FaultyRuntime implements ContainerRuntime {
   public Finding inspectHostPath(String path, boolean compare) {
     Finding found = hostPaths.getOrDefault(path, Finding.of(Content.EMPTY));
     return compare ? found : Finding.of(found.content());
+  }
+
+  @Override
+  public Optional<ForeignWriter> findForeignWriter(AssignedTask task) {
+    return Optional.ofNullable(foreignWriter);
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.skep.agent.runtime.ContainerHandle;
+import dev.skep.agent.runtime.ForeignWriter;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Id;
@@ -119,6 +120,21 @@ class VolumeReconcilerTest {
         .isEqualTo("waiting for a manager to record volume data");
 
     bind(Requirement.STAMPED, STAMP, writer(1));
+    assertThat(node.state(writer(1))).isEqualTo("running");
+  }
+
+  @Test
+  void taskWaitsWhileAnotherContainerWritesToItsVolume() {
+    node.runtime.foreignWriter = new ForeignWriter("shop-db-1", "data");
+    node.agent.assign(fullAssignment(writer(1)));
+    node.advance(Duration.ofMinutes(1));
+
+    assertThat(node.state(writer(1))).isEqualTo("starting");
+    assertThat(node.status(writer(1)).waitReason().orElseThrow().message())
+        .contains("writes to volume data", "'docker stop shop-db-1'");
+
+    node.runtime.foreignWriter = null;
+    node.advance(Duration.ofSeconds(3));
     assertThat(node.state(writer(1))).isEqualTo("running");
   }
 

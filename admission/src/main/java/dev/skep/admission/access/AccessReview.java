@@ -72,14 +72,18 @@ public final class AccessReview {
    * Returns the request if the requester may make every change in it. A deployer's rights are
    * recorded in the revisions that it writes, so that they also limit later automatic actions.
    *
-   * <p>This method also applies {@link CapacityLimits} and {@link CredentialRules}, which limit
-   * administrators too, and cause {@link Rejection.FailedPrecondition}.
+   * <p>This method also applies {@link CapacityLimits}, {@link CredentialRules} and {@link
+   * VolumeOwnership}, which limit administrators too, and cause {@link
+   * Rejection.FailedPrecondition}.
    */
   public static AdmittedRequest of(ClusterState state, Access access, AdmittedRequest admitted) {
     if (!access.isAdmin()) {
       new AccessReview(state, access).check(admitted);
     }
     CredentialRules.check(state, admitted.transaction().mutations());
+    if (!admitted.restoresPriorState()) {
+      VolumeOwnership.check(state, admitted.transaction().mutations());
+    }
     AdmittedRequest limited = withinCapacity(state, access, admitted);
     return access.isAdmin() ? limited : withDeployer(limited, access);
   }

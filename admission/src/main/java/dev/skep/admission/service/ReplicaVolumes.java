@@ -64,7 +64,7 @@ public final class ReplicaVolumes {
       VolumeSharing.candidates(current.get()).stream()
           .filter(use -> use.writable() && written.contains(use.name()))
           .flatMap(use -> state.volumeByName(use.name()).stream())
-          .filter(volume -> volume.node() != null && !volume.provisional())
+          .filter(Volume::isEstablished)
           .forEach(volume -> tx.warn(secondWriter(spec, volume, origin)));
     }
     return spec;

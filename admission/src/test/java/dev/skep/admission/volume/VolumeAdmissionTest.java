@@ -147,8 +147,7 @@ class VolumeAdmissionTest {
       Volume volume = cluster.state().volumeByName(name).orElseThrow();
       stamps.put(name, new VolumeStamp(volume.id(), volume.generation() + 1, "b", true));
     }
-    VolumeInventory inventory =
-        new VolumeInventory(List.of(names), List.of(), stamps, Map.of(), Map.of(), Map.of(), false);
+    VolumeInventory inventory = VolumeInventory.of(List.of(names), List.of()).withStamps(stamps);
     apply(
         new Mutation.DescribeNode(id("b"), Samples.node("b").description().withVolumes(inventory)));
   }

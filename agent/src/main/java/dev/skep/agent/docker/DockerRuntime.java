@@ -25,6 +25,7 @@ import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.ForeignWriter;
 import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.LogStore;
@@ -335,6 +336,14 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public HostPathInventory.Finding inspectHostPath(String path, boolean compare) {
     return hostPaths.inspect(path, compare);
+  }
+
+  @Override
+  public Optional<ForeignWriter> findForeignWriter(AssignedTask task) throws RuntimeFailure {
+    return task.spec().container().mounts().isEmpty()
+        ? Optional.empty()
+        : ForeignWriters.find(
+            engine, task, request(task, List.of(), Endpoints.none()).namedVolumes());
   }
 
   @Override

@@ -71,7 +71,7 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
 
   /**
    * Returns whether two stacks derive the same name, as {@code a} and {@code a_b} do for {@code
-   * a_b_data}. Stacks can still share a volume by giving it another name explicitly.
+   * a_b_data}. Admission decides about other names, which stacks may have shared for a long time.
    */
   private boolean isNameCollision(String otherStack) {
     return !stack.equals(otherStack)

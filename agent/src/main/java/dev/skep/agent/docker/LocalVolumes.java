@@ -7,9 +7,11 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.transfer.PositionFile;
 import dev.skep.api.Id;
 import dev.skep.api.engine.VolumeOptions;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.NameRules;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Libc;
 import java.io.IOException;
@@ -61,6 +63,7 @@ final class LocalVolumes {
     Map<String, VolumeStamp> stamps = new HashMap<>();
     Map<String, String> digests = new HashMap<>();
     Map<String, Id> owners = new HashMap<>();
+    Map<String, String> stacks = new HashMap<>();
     for (Entry volume : listing.named()) {
       Volume.ownerIn(EngineModel.orEmpty(volume.labels()))
           .ifPresent(owner -> owners.put(volume.name(), owner));
@@ -72,6 +75,9 @@ final class LocalVolumes {
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());
+      Optional.of(Stack.nameIn(EngineModel.orEmpty(volume.labels())))
+          .filter(stack -> NameRules.validateObjectName(stack).isEmpty())
+          .ifPresent(stack -> stacks.put(volume.name(), stack));
       StampFile.read(volume).ifPresent(stamp -> stamps.put(volume.name(), stamp));
       VolumeOptions.digest(EngineModel.orEmpty(volume.options()))
           .ifPresent(digest -> digests.put(volume.name(), digest));
@@ -88,6 +94,7 @@ final class LocalVolumes {
     return VolumeInventory.of(local, nonLocal)
         .withStamps(stamps)
         .withOptionDigests(digests)
+        .withStacks(stacks)
         .withIncomplete(unfinishedIds)
         .withOwners(owners);
   }

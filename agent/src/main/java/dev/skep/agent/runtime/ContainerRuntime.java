@@ -86,6 +86,11 @@ public interface ContainerRuntime extends AutoCloseable {
     return 0;
   }
 
+  /** Returns a container that skep did not start, and that writes to one of a task's volumes. */
+  default Optional<ForeignWriter> findForeignWriter(AssignedTask task) throws RuntimeFailure {
+    return Optional.empty();
+  }
+
   /** Returns whether a path is known not to exist on the host of the containers. */
   default boolean lacksPath(String path) {
     return false;

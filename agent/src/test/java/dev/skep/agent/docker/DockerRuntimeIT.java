@@ -856,7 +856,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void startsTaskWithThreeEngineCallsPlusTwoForAVolume() throws IOException {
+  void startsTaskWithThreeEngineCallsPlusThreeForAVolume() throws IOException {
     AssignedTask first = pause(1);
     AssignedTask plain = pause(2);
     Mount volume =
@@ -881,9 +881,9 @@ class DockerRuntimeIT {
 
       node.agent.assign(incrementalAssignment(3, withVolume));
       node.awaitState(withVolume, "running");
-      // The fifth call reads the volumes that the image declares.
+      // Two more calls read the volumes that the image declares, and look for other writers.
       assertThat(calls.drainCalls())
-          .hasSize(5)
+          .hasSize(6)
           .contains("GET /volumes/" + fixture.uniqueName("counted"));
       node.agent.assign(fullAssignment());
       await().atMost(TIMEOUT).until(node.agent::isIdle);

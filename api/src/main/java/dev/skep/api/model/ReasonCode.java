@@ -794,7 +794,8 @@ public enum ReasonCode {
       "The task's node has waited for more than two seconds for something that the container "
           + "needs, such as a network, a secret, a lease, or the fencing watchdog, or for more "
           + "than five seconds for the container operations or image pulls of other tasks. "
-          + "A `post_start` hook also delays the start. `status` is the node's report.",
+          + "A `post_start` hook also delays the start, and so does a container outside of skep that "
+          + "writes to one of the task's volumes. `status` is the node's report.",
       "status",
       "{status}"),
   DISK_FULL(

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.value.Immutable;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ import java.util.Set;
  * @param incomplete the IDs of at most {@link #MAX_NAMES} incomplete copies, by name. No task can
  *     use these volumes, so neither list has them.
  * @param truncated whether names were omitted because a list exceeded {@link #MAX_NAMES}
+ * @param stacks the stacks that created the local volumes, by volume name
  */
 public record VolumeInventory(
     List<String> local,
@@ -30,13 +32,15 @@ public record VolumeInventory(
     Map<String, String> optionDigests,
     Map<String, Id> owners,
     Map<String, String> incomplete,
-    boolean truncated) {
+    boolean truncated,
+    @SinceLevel(3) Map<String, String> stacks) {
   /** Maximum number of names in each list, because every change is written to the Raft log. */
   public static final int MAX_NAMES = 1_000;
 
   /** The inventory of a node that has no named volumes. */
   public static final VolumeInventory EMPTY =
-      new VolumeInventory(List.of(), List.of(), Map.of(), Map.of(), Map.of(), Map.of(), false);
+      new VolumeInventory(
+          List.of(), List.of(), Map.of(), Map.of(), Map.of(), Map.of(), false, Map.of());
 
   public VolumeInventory {
     local = Immutable.list(local);
@@ -45,6 +49,7 @@ public record VolumeInventory(
     optionDigests = Immutable.map(optionDigests);
     owners = Immutable.map(owners);
     incomplete = Immutable.map(incomplete);
+    stacks = Immutable.map(stacks);
   }
 
   /** Creates an inventory from names in any order, and truncates it if it is too large. */
@@ -56,18 +61,20 @@ public record VolumeInventory(
         Map.of(),
         Map.of(),
         Map.of(),
-        local.size() > MAX_NAMES || nonLocal.size() > MAX_NAMES);
+        local.size() > MAX_NAMES || nonLocal.size() > MAX_NAMES,
+        Map.of());
   }
 
   /** Returns a copy with those of the given stamps whose volumes are listed. */
   public VolumeInventory withStamps(Map<String, VolumeStamp> all) {
     return new VolumeInventory(
-        local, nonLocal, listed(all), optionDigests, owners, incomplete, truncated);
+        local, nonLocal, listed(all), optionDigests, owners, incomplete, truncated, stacks);
   }
 
   /** Returns a copy with those of the given option digests whose volumes are listed. */
   public VolumeInventory withOptionDigests(Map<String, String> all) {
-    return new VolumeInventory(local, nonLocal, stamps, listed(all), owners, incomplete, truncated);
+    return new VolumeInventory(
+        local, nonLocal, stamps, listed(all), owners, incomplete, truncated, stacks);
   }
 
   /** Returns a copy with those of the given owners whose volumes are listed. */
@@ -76,14 +83,21 @@ public record VolumeInventory(
     listed.keySet().retainAll(incomplete.keySet());
     listed.putAll(listed(all));
     return new VolumeInventory(
-        local, nonLocal, stamps, optionDigests, listed, incomplete, truncated);
+        local, nonLocal, stamps, optionDigests, listed, incomplete, truncated, stacks);
+  }
+
+  /** Returns a copy with those of the given stacks whose volumes are listed. */
+  public VolumeInventory withStacks(Map<String, String> all) {
+    return new VolumeInventory(
+        local, nonLocal, stamps, optionDigests, owners, incomplete, truncated, listed(all));
   }
 
   /** Returns a copy with the first {@link #MAX_NAMES} of the given incomplete copies. */
   public VolumeInventory withIncomplete(Map<String, String> all) {
     Map<String, String> first = new HashMap<>();
     all.keySet().stream().sorted().limit(MAX_NAMES).forEach(name -> first.put(name, all.get(name)));
-    return new VolumeInventory(local, nonLocal, stamps, optionDigests, owners, first, truncated);
+    return new VolumeInventory(
+        local, nonLocal, stamps, optionDigests, owners, first, truncated, stacks);
   }
 
   /** Returns a copy that omits the given local volumes. */
@@ -97,7 +111,8 @@ public record VolumeInventory(
             optionDigests,
             owners,
             incomplete,
-            truncated);
+            truncated,
+            stacks);
   }
 
   private <T> Map<String, T> listed(Map<String, T> all) {

@@ -60,6 +60,9 @@ public final class FeatureLevel {
   /** The level from which nodes inspect host paths, and a service records where it used them. */
   public static final int HOST_PATHS = 3;
 
+  /** The level from which a node reports which stack created each volume. */
+  public static final int VOLUME_STACKS = 3;
+
   private static final int SUPPORTED = 3;
 
   private FeatureLevel() {}

@@ -157,7 +157,7 @@ class VolumeRulesTest {
     list(withData);
     list(
         new VolumeInventory(
-            List.of("other"), List.of(), Map.of(), Map.of(), Map.of(), Map.of(), true));
+            List.of("other"), List.of(), Map.of(), Map.of(), Map.of(), Map.of(), true, Map.of()));
     assertThat(data().missing()).as("truncated").isFalse();
 
     list(withData);

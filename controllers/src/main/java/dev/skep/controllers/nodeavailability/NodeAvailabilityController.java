@@ -10,6 +10,7 @@ import dev.skep.api.model.Node.Departure;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
@@ -140,6 +141,7 @@ public final class NodeAvailabilityController
         observations
             .node(key)
             .map(seen -> forFeatureLevel(seen, state))
+            .map(seen -> withoutEarlyVolumeStacks(seen, state))
             .map(seen -> withoutForeignAddresses(seen, state, key))
             .map(seen -> withoutForeignKey(endLeaseIfUnreachable(seen, probe, lease), state, key));
     return state
@@ -167,6 +169,15 @@ public final class NodeAvailabilityController
         state.featureLevel() >= FeatureLevel.NAMED_RESOURCES
             ? description
             : description.withNamedResources(Map.of()));
+  }
+
+  private static NodeObservation withoutEarlyVolumeStacks(
+      NodeObservation observation, ClusterState state) {
+    @Nullable VolumeInventory volumes = observation.description().volumes();
+    return volumes == null || state.featureLevel() >= FeatureLevel.VOLUME_STACKS
+        ? observation
+        : observation.withDescription(
+            observation.description().withVolumes(volumes.withStacks(Map.of())));
   }
 
   /** Ignores reports about floating addresses that the node was never assigned. */

@@ -101,7 +101,11 @@ final class MutationSize {
     VolumeInventory volumes =
         Objects.requireNonNullElse(description.volumes(), VolumeInventory.EMPTY);
     int names = volumes.local().size() + volumes.nonLocal().size() + volumes.optionDigests().size();
-    int pairs = volumes.stamps().size() + volumes.owners().size() + volumes.incomplete().size();
+    int pairs =
+        volumes.stamps().size()
+            + volumes.owners().size()
+            + volumes.incomplete().size()
+            + volumes.stacks().size();
     return DESCRIPTION + LABEL * (entries + names + 2 * pairs);
   }
 }

@@ -114,7 +114,11 @@ class DeployerLimitsTest {
     Grant grant = Grant.parse(grantName);
     Grant[] others = EnumSet.complementOf(EnumSet.of(grant)).toArray(Grant[]::new);
     assertDenied(Access.deployer(List.of("shop"), others), request, body, "'" + grantName + "'");
-    cluster.require(Access.deployer(List.of("shop"), grant), request, body);
+    Response granted = cluster.send(Access.deployer(List.of("shop"), grant), request, body);
+    // Nobody may declare the volume of another stack, which is checked after the permissions.
+    if (!grantName.equals("external-volumes") || !granted.body().contains("belongs to stack")) {
+      assertThat(granted.status()).as("%s", granted).isLessThan(300);
+    }
   }
 
   @ParameterizedTest(name = "{1} {2}")
@@ -240,7 +244,9 @@ class DeployerLimitsTest {
           """)
   void dockerApiSettingNeedsItsGrant(String grant, String setting) {
     assertNeeds(grant, "POST /services/create", SWARM_SPEC.formatted(setting));
-    cluster.require(SHOP_DEPLOYER, "DELETE /services/shop_new", "");
+    if (cluster.state().serviceByName("shop_new").isPresent()) {
+      cluster.require(SHOP_DEPLOYER, "DELETE /services/shop_new", "");
+    }
   }
 
   @ParameterizedTest(name = "{0} {1}")

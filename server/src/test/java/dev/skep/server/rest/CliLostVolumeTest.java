@@ -394,8 +394,9 @@ class CliLostVolumeTest {
 
   @Test
   void serviceChangesThatAbandonItsVolumeMustNameIt() throws IOException {
-    assertThat(needsForce("service scale -d shop_db=2"))
-        .contains("keep one replica", "write to the same files in volume data on node node-2");
+    assertThat(rejected("service scale -d shop_db=2"))
+        .contains(
+            "--force", "keep one replica", "write to the same files in volume data on node node-2");
     assertThat(needsName("service update -d --mount-rm /data shop_db"))
         .contains("no volume at /data");
     for (String changed : List.of("{name: dta}", "{name: data, x-skep: {pin: false}}")) {

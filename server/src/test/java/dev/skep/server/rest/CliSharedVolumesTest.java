@@ -161,6 +161,19 @@ class CliSharedVolumesTest {
   }
 
   @Test
+  void secondStackMustDeclareTheVolumeAsExternal() throws IOException {
+    putVolumeOnOtherNode();
+    apply(STACK.formatted(1));
+
+    assertThat(rejected("apply --force -f stack.yml -s staging")).contains("belongs to stack blog");
+    assertThat(rejected("stack deploy -c stack.yml staging")).contains("belongs to stack blog");
+
+    cli.write("stack.yml", STACK.formatted(1).replace("name: uploads", "external: true"));
+    run("apply -f stack.yml -s staging");
+    awaitNodes(OTHER, OTHER);
+  }
+
+  @Test
   void serviceCreateSharesAVolume() {
     run("service create -d --name web --replicas 2 --mount src=uploads,dst=/uploads web:1");
 
