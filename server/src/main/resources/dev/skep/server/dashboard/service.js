@@ -93,7 +93,7 @@ function UpdateImageForm({ service, close }) {
   return html`<form>
     <label>Image <input value=${name} size="40" autofocus onInput=${(event) => setName(event.target.value.trim())} /></label>
     <${GitNotice} stack=${service.stack} />
-    <${ActionButtons} label="Update" cli=${command('service', 'update', '--image', name, service.name)} forceFlag="--allow-downtime" ready=${name !== ''} close=${close}
+    <${ActionButtons} label="Update" cli=${command('service', 'update', '--image', name, service.name)} forceFlag="--accept-risk" ready=${name !== ''} close=${close}
       action=${(query) => patch(path`/services/${service.id}` + query, { flags: { image: [name] } })} />
   </form>`;
 }
@@ -101,7 +101,7 @@ function UpdateImageForm({ service, close }) {
 const RestartButton = ({ service }) => html`<${DialogButton} label="Restart" title=${`Restart ${service.name}`}>
   ${(close) => html`
     <p>${service.mode.endsWith('-job') ? 'The job will run again.' : "All tasks will be replaced in a rolling update that follows the service's update policy."}</p>
-    <${ActionButtons} label="Restart" cli=${command('service', 'update', '--force', service.name)} forceFlag="--allow-downtime" close=${close}
+    <${ActionButtons} label="Restart" cli=${command('service', 'update', '--force', service.name)} forceFlag="--accept-risk" close=${close}
       action=${(query) => patch(path`/services/${service.id}` + query, { flags: { force: ['true'] } })} />
   `}
 <//>`;

@@ -72,7 +72,7 @@ class DockerSafeguardsTest {
     assertThat(response.body().at("message").text())
         .contains(
             "running service shop_web would have no eligible node",
-            "'skep service update --allow-downtime'",
+            "'skep service update --accept-risk'",
             "'skep stack deploy --force'");
     assertThat(state().serviceByName("shop_web").orElseThrow().number()).isEqualTo(1);
   }

@@ -226,7 +226,7 @@ class CliDrainVolumesTest {
   void repeatedCommandMovesNothingUntilThePreviousServiceHasStarted() {
     run(
         0,
-        "service update -d --force --allow-downtime --restart-delay=1h --constraint-add=node.hostname==node-2 --image="
+        "service update -d --force --accept-risk --restart-delay=1h --constraint-add=node.hostname==node-2 --image="
             + InMemoryManager.BROKEN_IMAGE
             + " db");
     assertThat(run(3, DRAIN).err()).contains("service db failed to start");

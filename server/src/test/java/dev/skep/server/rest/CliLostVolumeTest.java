@@ -416,7 +416,7 @@ class CliLostVolumeTest {
     manager.failNodeUntilDown(OTHER);
     assertThat(rejected("volume restore --force data")).contains("If a constraint allows only");
 
-    run("service update -d --allow-downtime --constraint-rm node.hostname==node-2 shop_db");
+    run("service update -d --accept-risk --constraint-rm node.hostname==node-2 shop_db");
     assertThat(state().tasksOnNode(SELF)).isEmpty();
     run("volume restore --force data");
 

@@ -60,9 +60,7 @@ class CliPlansTest {
     assertThat(rejected.code()).as(rejected.out()).isEqualTo(1);
     assertThat(rejected.err()).contains(message, "Nothing was changed");
     String flag =
-        command[0].equals("service") && command[1].equals("update")
-            ? "--allow-downtime"
-            : "--force";
+        command[0].equals("service") && command[1].equals("update") ? "--accept-risk" : "--force";
     assertThat(rejected.err())
         .containsAnyOf("use " + flag, "'skep service rollback --force shop_db'");
 
@@ -153,8 +151,8 @@ class CliPlansTest {
     CliResult forced = cli.skep((update + "--force").split(" "));
 
     assertThat(forced.code()).isEqualTo(1);
-    assertThat(forced.err()).contains(NO_NODE, "use --allow-downtime.");
-    cli.runOk((update + "--allow-downtime").split(" "));
+    assertThat(forced.err()).contains(NO_NODE, "use --accept-risk.");
+    cli.runOk((update + "--accept-risk").split(" "));
   }
 
   @Test

@@ -234,7 +234,7 @@ class CliServicesTest {
                   "service",
                   "update",
                   "--constraint-add=node.labels.a==b",
-                  "--allow-downtime",
+                  "--accept-risk",
                   "web"));
       Polling.until(() -> service("web").number() == 2);
       cli.runOk("service", "update", "--constraint-rm=node.labels.a==b", "--image=web:2", "web");

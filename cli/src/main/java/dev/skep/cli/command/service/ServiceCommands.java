@@ -115,7 +115,8 @@ public final class ServiceCommands extends CommandGroup {
 
     @Option(
         names = "--force",
-        description = "Scale even if a running service would violate a placement rule")
+        description =
+            "Scale even if a volume gets a second writer, or a running service would violate a placement rule")
     private boolean force;
 
     @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();

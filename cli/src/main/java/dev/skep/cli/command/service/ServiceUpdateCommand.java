@@ -36,10 +36,10 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
   private boolean rollback;
 
   @Option(
-      names = "--allow-downtime",
+      names = "--accept-risk",
       description =
-          "Update even if a running service is left without an eligible node or its pushed image")
-  private boolean allowDowntime;
+          "Update even if a running service is left without an eligible node or its pushed image, or a volume gets a second writer")
+  private boolean acceptRisk;
 
   @Mixin private AbandonVolumeOption abandon = new AbandonVolumeOption();
   @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
@@ -80,6 +80,6 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
   }
 
   private String withOptions(String path) {
-    return ignoreBudget.addTo(abandon.addTo(ForceOption.addTo(path, allowDowntime)));
+    return ignoreBudget.addTo(abandon.addTo(ForceOption.addTo(path, acceptRisk)));
   }
 }

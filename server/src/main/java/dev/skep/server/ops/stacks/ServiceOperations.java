@@ -51,7 +51,7 @@ public final class ServiceOperations {
   private static final Logger LOG = LoggerFactory.getLogger(ServiceOperations.class);
 
   /** The flag that forces {@code service update}, whose {@code --force} only replaces tasks. */
-  private static final String ALLOW_DOWNTIME = "--allow-downtime";
+  private static final String ACCEPT_RISK = "--accept-risk";
 
   private final Authorizer authorizer;
   private final ImageLookup images;
@@ -90,7 +90,7 @@ public final class ServiceOperations {
         authorizer
             .changeStacks()
             .withConsent(consent)
-            .withAdvice(needed -> "use " + needed.flags(ALLOW_DOWNTIME))
+            .withAdvice(needed -> "use " + needed.flags(ACCEPT_RISK))
             .withIgnoreBudget(ignoreBudget);
     return withImage(
         change,
@@ -357,7 +357,7 @@ public final class ServiceOperations {
 
   private static String updateAdvice(Consent needed) {
     return "repeat it with 'skep service update %s', or for a stack with 'skep stack deploy %s'"
-        .formatted(needed.flags(ALLOW_DOWNTIME), needed.flags());
+        .formatted(needed.flags(ACCEPT_RISK), needed.flags());
   }
 
   private static CompletionStage<SubmitResult> submit(

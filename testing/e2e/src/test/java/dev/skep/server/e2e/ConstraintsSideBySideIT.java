@@ -147,7 +147,7 @@ class ConstraintsSideBySideIT {
           swarm.changeZone("bb");
           // skep rejects the typo unless its own command confirms it.
           String update =
-              "service update -d --allow-downtime --constraint-rm %1$sa --constraint-add %1$sbb %2$s"
+              "service update -d --accept-risk --constraint-rm %1$sa --constraint-add %1$sbb %2$s"
                   .formatted(ZONE, skep.name);
           RealCluster.skep(cluster.host(1), update.split(" ")).orThrow();
           cluster.await(
