@@ -134,7 +134,10 @@ record RequestContext(
 
   /** Returns the harmful consequences that the client accepts, including abandoned volumes. */
   Consent consent() {
-    return new Consent(force(), Set.copyOf(routing.queryParam("abandonVolume")));
+    return new Consent(
+        force(),
+        Set.copyOf(
+            routing.queryParam("abandonVolume").stream().map(ops.volumes()::resolve).toList()));
   }
 
   /** Returns whether the client lets the requested action ignore disruption budgets. */

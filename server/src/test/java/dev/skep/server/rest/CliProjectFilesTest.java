@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.admission.volume.VolumeReference;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.docker.ReferenceResolver;
 import dev.skep.server.leader.volume.FakeVolumeStore;
@@ -273,6 +274,22 @@ class CliProjectFilesTest {
     Polling.until(() -> state().services().findAny().isEmpty());
     cli.runOk("volume", "rm", "--force", "shop_web:/etc/app");
     assertThat(cli.runOk("volume", "ls", "-q")).doesNotContain(volume);
+  }
+
+  @Test
+  void makingAWritableFileReadOnlyMustNameItsVolume() throws IOException {
+    String text = "services: {web: {image: web, volumes: ['./conf/app.yml:/app.yml%s']}}";
+    cli.write(FILE, text.formatted(""));
+    cli.runOk("apply", "--wait", "-f", FILE);
+    String volume = VolumeReference.resolve(state(), "shop_web:/app.yml");
+    awaitFilled(volume);
+    Polling.until(() -> state().volumeByName(volume).filter(Volume::isEstablished).isPresent());
+    cli.write(FILE, text.formatted(":ro"));
+
+    assertThat(cli.skep("apply", "-f", FILE).err()).contains("--abandon-volume " + volume);
+    cli.runOk("apply", "-f", FILE, "--abandon-volume", "shop_web:/app.yml");
+
+    assertThat(files().fillsVolume()).isEmpty();
   }
 
   private void awaitFilled(String volume) {
