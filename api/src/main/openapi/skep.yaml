@@ -4359,7 +4359,7 @@ components:
     BackupSnapshotView:
       description: A snapshot in the repository of a backup.
       type: object
-      required: [id, time, target, backup, cluster, instance, restored, complete, consistent]
+      required: [id, time, target, backup, cluster, instance, restored, complete, consistent, run]
       properties:
         id:
           type: string
@@ -4390,6 +4390,9 @@ components:
         consistent:
           type: boolean
           description: False if restic read the files while a container could change them.
+        run:
+          type: string
+          description: The ID of the run that saved it, or empty if it is unknown.
     BackupView:
       description: A scheduled backup and its status. Secrets appear only by name.
       type: object
@@ -9018,10 +9021,25 @@ components:
           type: boolean
           description: Whether to restore although that can lose data. The `force` parameter has the same
             effect.
+        alone:
+          type: boolean
+          description: Whether to restore only this volume. By default, the other volumes of its services
+            are restored from the same run of the backup, unless the source is another volume.
+    VolumeRestoreRequestCompanion:
+      description: The restore of a volume that is restored along with the requested one.
+      type: object
+      required: [id, snapshot]
+      properties:
+        id:
+          type: string
+          description: The ID of the restore.
+        snapshot:
+          $ref: '#/components/schemas/BackupSnapshotView'
+          description: The selected snapshot, whose target is the volume.
     VolumeRestoreRequestStarted:
       description: A restore that has started. Its progress is part of its backup's status.
       type: object
-      required: [id, backup, node, snapshot, warnings, blocked, unused]
+      required: [id, backup, node, snapshot, warnings, blocked, unused, companions]
       properties:
         id:
           type: string
@@ -9046,6 +9064,11 @@ components:
         unused:
           type: boolean
           description: Whether no service mounts the volume, so that the restore stops no task.
+        companions:
+          type: array
+          items:
+            $ref: '#/components/schemas/VolumeRestoreRequestCompanion'
+          description: The restores of the other volumes of the same services.
     VolumeView:
       description: A named local volume and its copies on the cluster's nodes.
       type: object

@@ -22,6 +22,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.volume.BackupTargets;
+import dev.skep.api.volume.RestoreGroups;
 import dev.skep.api.volume.RestorePhases;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
@@ -33,7 +34,10 @@ import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.VolumeDisruption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -74,12 +78,17 @@ public final class VolumeRestoreAdmission {
     }
     MoveAdmission.requireStoppable(state, node, name);
     StandbyAdmission.requireNoEarlierData(state, name, node);
-    if (mountsOf(state, name)
-        .anyMatch(mount ->
-            !mount.volumeOptions().isEmpty()
-                || !VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions()))) {
+    if (!isReplaceable(state, name)) {
       throw Rejection.failedPrecondition(ReasonCode.VOLUME_NOT_REPLACEABLE.of(name).message());
     }
+  }
+
+  /** Returns whether the services declare a volume as a plain directory of the engine. */
+  public static boolean isReplaceable(ClusterState state, String name) {
+    return mountsOf(state, name)
+        .allMatch(mount ->
+            mount.volumeOptions().isEmpty()
+                && VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions()));
   }
 
   /** Returns the mounts with which the current services declare a volume. */
@@ -97,63 +106,113 @@ public final class VolumeRestoreAdmission {
    */
   public static AdmittedRequest start(
       ClusterState state, Request request, String name, VolumeRestoreRequest selection) {
+    return start(state, request, name, selection, Map.of());
+  }
+
+  /**
+   * Starts the restores of a {@linkplain RestoreGroups group} on one node.
+   *
+   * @param companions the ID of the snapshot for each of the other volumes, by name
+   */
+  public static AdmittedRequest start(
+      ClusterState state,
+      Request request,
+      String name,
+      VolumeRestoreRequest selection,
+      Map<String, String> companions) {
     ScheduledBackup backup = BackupAdmission.find(state, selection.backup());
     Node node = ObjectLookup.node(state, selection.node());
-    check(state, name, node);
+    VolumeRestore first =
+        new VolumeRestore(
+            request.transaction(),
+            name,
+            selection.source(),
+            selection.snapshot(),
+            node.id(),
+            Phase.DOWNLOADING,
+            request.receivedAt(),
+            "");
+    List<VolumeRestore> group = new ArrayList<>(List.of(first));
+    new TreeMap<>(companions)
+        .forEach((volume, snapshot) ->
+            group.add(
+                first
+                    .withId(RestoreGroups.idOf(first.id(), volume))
+                    .withVolume(volume)
+                    .withSource(volume)
+                    .withSnapshot(snapshot)));
+    group.forEach(restore -> check(state, restore.volume(), node));
+    List<VolumeRestore> restores = historyWithRoomFor(backup, group.size());
+    TransactionBuilder tx = BackupAdmission.builder(request);
+    group.forEach(restore -> restores.add(admit(state, tx, restore, node)));
+    findBudgetWarning(state, name, group).ifPresent(tx::warn);
+    group.stream()
+        .flatMap(it ->
+            DataLossWarnings.ofRunningJobs(
+                state, it.volume(), "is interrupted unless it finishes soon")
+                .stream())
+        .forEach(tx::warn);
+    // Another backup must not start restoring the same volume concurrently.
+    state.backups().forEach(tx::requireUnchanged);
+    tx.update(backup, backup.withRestores(restores));
+    for (VolumeRestore restore : group) {
+      tx.event(
+          backup,
+          EventReason.VOLUME_RESTORE_STARTED,
+          "restoring volume %s on node %s from snapshot %s"
+              .formatted(restore.volume(), node.meta().name(), restore.snapshot()));
+    }
+    return tx.build();
+  }
+
+  /** Drops the oldest restores whose whole group has ended. */
+  private static List<VolumeRestore> historyWithRoomFor(ScheduledBackup backup, int count) {
+    if (count > ScheduledBackup.MAX_RESTORES) {
+      throw Rejection.failedPrecondition(
+          "cannot restore %d volumes together; the limit is %d"
+              .formatted(count, ScheduledBackup.MAX_RESTORES),
+          "Scale their services to 0, and restore each volume with --alone.");
+    }
     List<VolumeRestore> restores = new ArrayList<>(backup.restores());
-    if (restores.size() >= ScheduledBackup.MAX_RESTORES) {
+    while (restores.size() + count > ScheduledBackup.MAX_RESTORES) {
       restores.remove(
           restores.stream()
-              .filter(it -> !it.isActive())
+              .filter(
+                  it -> RestoreGroups.of(backup, it).stream().noneMatch(VolumeRestore::isActive))
               .findFirst()
               .orElseThrow(() ->
                   Rejection.failedPrecondition(
                       restores.size() + " restores are in progress; wait until one has ended")));
     }
+    return restores;
+  }
+
+  private static VolumeRestore admit(
+      ClusterState state, TransactionBuilder tx, VolumeRestore restore, Node node) {
     Optional<AdmissionWarning> loss =
-        DataLossWarnings.ofRestore(state, name, node, selection.snapshot());
-    restores.add(
-        new VolumeRestore(
-                request.transaction(),
-                name,
-                selection.source(),
-                selection.snapshot(),
-                node.id(),
-                Phase.DOWNLOADING,
-                request.receivedAt(),
-                "")
-            .withAbandonsNode(loss.isPresent()));
-    TransactionBuilder tx = BackupAdmission.builder(request);
+        DataLossWarnings.ofRestore(state, restore.volume(), node, restore.snapshot());
     loss.ifPresent(tx::warn);
-    findBudgetWarning(state, name).ifPresent(tx::warn);
-    DataLossWarnings.ofRunningJobs(state, name, "is interrupted unless it finishes soon")
-        .forEach(tx::warn);
-    // Another backup must not start restoring the same volume concurrently.
-    state.backups().forEach(tx::requireUnchanged);
     // The volume gets a new version, which conflicts with a concurrent move or failover.
     state
-        .volumeByName(name)
+        .volumeByName(restore.volume())
         .ifPresent(volume -> {
           tx.requireUnchanged(volume);
           tx.mutate(new Mutation.Put(volume));
         });
-    tx.update(backup, backup.withRestores(restores));
-    return tx.event(
-            backup,
-            EventReason.VOLUME_RESTORE_STARTED,
-            "restoring volume %s on node %s from snapshot %s"
-                .formatted(name, node.meta().name(), selection.snapshot()))
-        .build();
+    return restore.withAbandonsNode(loss.isPresent());
   }
 
   /** A restore never waits for a budget, because an application may need all members restored. */
-  private static Optional<AdmissionWarning> findBudgetWarning(ClusterState state, String name) {
+  private static Optional<AdmissionWarning> findBudgetWarning(
+      ClusterState state, String name, List<VolumeRestore> group) {
     return state
         .volumeByName(name)
         .map(Volume::node)
         .flatMap(node ->
             new BudgetClaim(state)
-                .tryStop(VolumeDisruption.stoppedTasks(state, node, List.of(name))))
+                .tryStop(
+                    VolumeDisruption.stoppedTasks(
+                        state, node, group.stream().map(VolumeRestore::volume).toList())))
         .map(reason ->
             new AdmissionWarning(
                 ChangeRisk.BUDGET_EXCEEDED,
@@ -169,18 +228,10 @@ public final class VolumeRestoreAdmission {
     ownerOf(state, restore)
         .filter(_ -> RestorePhases.canAdvance(state, restore))
         .ifPresent(backup -> {
-          boolean downloaded = restore.phase() == Phase.DOWNLOADING;
-          long term = state.featureLevel() >= FeatureLevel.VOLUME_HISTORY ? state.term() : 0;
-          tx.update(
-              backup,
-              backup.replace(
-                  downloaded
-                      ? restore.withPhase(Phase.STOPPING).withDownloadTerm(term)
-                      : restore.withPhase(Phase.SWITCHING)));
-          if (downloaded) {
-            Volume volume = VolumeLookup.storedOrNew(state, tx, restore.volume());
-            VolumeLookup.store(state, tx, volume.withHold(new Volume.Hold(restore.id(), null)));
+          if (restore.phase() == Phase.DOWNLOADING) {
+            recordDownload(state, tx, backup, restore);
           } else {
+            tx.update(backup, backup.replace(restore.withPhase(Phase.SWITCHING)));
             // The switch replaces the data of a standby copy on the node, even if it fails later.
             state
                 .volumeByName(restore.volume())
@@ -190,6 +241,28 @@ public final class VolumeRestoreAdmission {
           }
         });
     return tx.build();
+  }
+
+  /**
+   * Stops the tasks after the last download of a group. Feature level 1 cannot record a download,
+   * so the first one stops them.
+   */
+  private static void recordDownload(
+      ClusterState state, TransactionBuilder tx, ScheduledBackup backup, VolumeRestore restore) {
+    long term = state.featureLevel() >= FeatureLevel.VOLUME_HISTORY ? state.term() : 0;
+    List<VolumeRestore> downloads = new ArrayList<>(List.of(restore.withDownloadTerm(term)));
+    RestoreGroups.activeOthers(state, restore).stream()
+        .filter(it -> term != 0 && it.phase() == Phase.DOWNLOADING)
+        .forEach(downloads::add);
+    ScheduledBackup changed = backup.replace(downloads.getFirst());
+    if (downloads.stream().allMatch(it -> it.downloadTerm() == term)) {
+      for (VolumeRestore download : downloads) {
+        changed = changed.replace(download.withPhase(Phase.STOPPING));
+        Volume volume = VolumeLookup.storedOrNew(state, tx, download.volume());
+        VolumeLookup.store(state, tx, volume.withHold(new Volume.Hold(download.id(), null)));
+      }
+    }
+    tx.update(backup, changed);
   }
 
   /** Records the mark that a volume has received before its switch. */
@@ -238,13 +311,18 @@ public final class VolumeRestoreAdmission {
                   .toList());
     }
     VolumeLookup.store(state, tx, restored.withRestore(restore.id()));
-    return finish(state, tx, restore, restore.withPhase(Phase.SUCCEEDED).withMessage(message));
+    VolumeRestore succeeded = restore.withPhase(Phase.SUCCEEDED).withMessage(message);
+    return finish(state, tx, restore, _ -> List.of(succeeded));
   }
 
-  /** Ends a restore without changing the binding. */
+  /** Ends a restore without changing the binding. See {@link RestoreGroups#fail}. */
   public static AdmittedRequest fail(
       ClusterState state, Request request, VolumeRestore restore, Reason cause) {
-    return finish(state, BackupAdmission.builder(request), restore, restore.fail(cause));
+    return finish(
+        state,
+        BackupAdmission.builder(request),
+        restore,
+        backup -> RestoreGroups.fail(backup, restore, cause));
   }
 
   /** Cancels the restore of a volume. A switch can be canceled only if its node is down. */
@@ -263,14 +341,24 @@ public final class VolumeRestoreAdmission {
   }
 
   private static AdmittedRequest finish(
-      ClusterState state, TransactionBuilder tx, VolumeRestore before, VolumeRestore after) {
+      ClusterState state,
+      TransactionBuilder tx,
+      VolumeRestore before,
+      Function<ScheduledBackup, List<VolumeRestore>> outcomes) {
     ownerOf(state, before)
         .ifPresent(backup -> {
-          tx.update(backup, backup.replace(after));
-          if (after.failure() == null) {
-            tx.event(backup, after.eventReason(), after.message());
-          } else {
-            tx.event(backup, after.eventReason(), after.failure());
+          List<VolumeRestore> ended = outcomes.apply(backup);
+          ScheduledBackup changed = backup;
+          for (VolumeRestore after : ended) {
+            changed = changed.replace(after);
+          }
+          tx.update(backup, changed);
+          for (VolumeRestore after : ended) {
+            if (after.failure() == null) {
+              tx.event(backup, after.eventReason(), after.message());
+            } else {
+              tx.event(backup, after.eventReason(), after.failure());
+            }
           }
         });
     return tx.build();

@@ -6,6 +6,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The conditions under which a {@link VolumeRestore} enters its next phase. */
 public final class RestorePhases {
@@ -16,7 +17,12 @@ public final class RestorePhases {
     String name = restore.volume();
     return findLostNode(state, restore).isEmpty()
         && switch (restore.phase()) {
-          case DOWNLOADING -> !VolumeAction.STOP_FOR_RESTORE.isBlocked(state, name);
+          case DOWNLOADING ->
+              !isDownloaded(state, restore)
+                  && Stream.concat(
+                          Stream.of(restore), RestoreGroups.activeOthers(state, restore).stream())
+                      .filter(it -> it.phase() == VolumeRestore.Phase.DOWNLOADING)
+                      .noneMatch(it -> VolumeAction.STOP_FOR_RESTORE.isBlocked(state, it.volume()));
           case STOPPING ->
               state
                   .nodes()
@@ -25,6 +31,22 @@ public final class RestorePhases {
                   .noneMatch(task -> VolumeUse.follows(state, task, name));
           case SWITCHING, SUCCEEDED, FAILED -> false;
         };
+  }
+
+  /**
+   * Returns whether a restore waits for the downloads of its {@linkplain RestoreGroups group}. A
+   * new leader repeats all of them.
+   */
+  public static boolean isDownloaded(ClusterState state, VolumeRestore restore) {
+    return restore.phase() == VolumeRestore.Phase.DOWNLOADING
+        && restore.downloadTerm() != 0
+        && restore.downloadTerm() == state.term();
+  }
+
+  /** Returns whether the data may be exchanged, because no restore of the group can be canceled. */
+  public static boolean canExchange(ClusterState state, VolumeRestore restore) {
+    return RestoreGroups.activeOthers(state, restore).stream()
+        .noneMatch(VolumeRestore::isCancelable);
   }
 
   /**

@@ -22,6 +22,7 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Strings;
 import dev.skep.api.volume.BackupCoverage;
 import dev.skep.api.volume.BackupTargets;
+import dev.skep.api.volume.RestoreGroups;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -107,10 +108,14 @@ public final class BackupController implements Controller<Id, BackupController.V
             .withVerification(
                 backup.verification().withHistory(dueVerification.history().trim(limit)));
     for (VolumeRestore restore : before.activeRestores().toList()) {
-      Optional<VolumeRestore> failed = findFailure(view, restore, now).map(restore::fail);
-      failed.ifPresent(it ->
-          mutations.add(event(before, it.eventReason(), Objects.requireNonNull(it.failure()))));
-      backup = backup.replace(failed.orElse(restore));
+      Optional<Reason> cause = findFailure(view, restore, now);
+      if (cause.isPresent() && backup.restores().contains(restore)) {
+        for (VolumeRestore failed : RestoreGroups.fail(backup, restore, cause.get())) {
+          mutations.add(
+              event(before, failed.eventReason(), Objects.requireNonNull(failed.failure())));
+          backup = backup.replace(failed);
+        }
+      }
     }
     if (backup.runIgnoringBudgets().isEmpty()) {
       backup = backup.withMeta(BudgetOverride.revoke(backup.meta()));

@@ -93,13 +93,18 @@ public final class RestorePlanner {
     }
     return switch (restore.phase()) {
       case DOWNLOADING ->
-          switch (progress.stage()) {
+          switch (RestorePhases.isDownloaded(state, restore)
+              ? Stage.DOWNLOADED
+              : progress.stage()) {
             case DOWNLOADED -> canAdvance() ? new RestoreStep.Advance(restore) : waitWithDownload();
             case DELETED -> download();
             default -> inspect(this::prepareDownload);
           };
       case STOPPING -> canAdvance() ? inspect(this::prepareSwitch) : new RestoreStep.Wait();
-      case SWITCHING -> inspect(this::switchData);
+      case SWITCHING ->
+          RestorePhases.canExchange(state, restore)
+              ? inspect(this::switchData)
+              : new RestoreStep.Wait();
       case SUCCEEDED, FAILED -> new RestoreStep.Done();
     };
   }

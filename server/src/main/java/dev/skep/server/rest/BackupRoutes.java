@@ -81,7 +81,8 @@ final class BackupRoutes {
             body.snapshot(),
             context.ops().volumes().resolve(body.source()),
             node,
-            body.force() || context.force());
+            body.force() || context.force(),
+            body.alone());
     return withoutIdleTimeout(
         context,
         context

@@ -99,7 +99,7 @@ function Consequences({ volume, snapshot, node }) {
       with snapshot <code>${snapshot.id}</code>, which lacks everything that was written after ${formatDateTime(snapshot.time)}.
     </p>
     ${target !== volume.node && html`<p>The volume will be restored on ${target}.</p>`}
-    ${services.length > 0 && html`<p>The tasks of ${services.join(', ')} will be stopped, and started again with the restored data.</p>`}
+    ${services.length > 0 && html`<p>The tasks of ${services.join(', ')} will be stopped, and started again with the restored data. Their other volumes will be restored from the same run of the backup.</p>`}
     <p>The previous data stays on its node until you remove it.</p>
     ${!snapshot.consistent && html`<p>The files of this snapshot could change while they were read, so a database in it may be damaged.</p>`}
   </div>`;

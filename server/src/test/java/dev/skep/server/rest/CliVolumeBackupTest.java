@@ -463,6 +463,81 @@ class CliVolumeBackupTest {
     assertThat(running()).extracting(Task::id).doesNotContain(task);
   }
 
+  /** Deploys a service with a second volume, saves both, and then changes both. */
+  private String deployTwoVolumesWithSnapshots() throws IOException {
+    String second = name + "-files";
+    manager.volumes(SELF).put(second, SAVED);
+    Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume(second));
+    cli.write(
+        "stack.yml",
+        MANIFESTS
+            .replace("{data: {name: NAME}}", "{data: {name: NAME}, files: {name: NAME-files}}")
+            .replace("\"data:/data\"", "\"data:/data\", \"files:/files\"")
+            .replace("[NAME]", "[NAME, NAME-files]")
+            .replace("NAME", name)
+            .replace("HOOK", COMMAND));
+    cli.runOk("apply", "-f", "stack.yml");
+    awaitRunningOn(SELF);
+    cli.runOk("backup", "run", name);
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    manager.volumes(SELF).put(name, NEWER);
+    manager.volumes(SELF).put(second, NEWER);
+    return second;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"node-1", "node-2"})
+  void volumesOfAServiceAreRestoredTogether(String node) throws IOException {
+    String second = deployTwoVolumesWithSnapshots();
+    Id target = node.equals("node-1") ? SELF : OTHER;
+
+    String output = cli.runOk("volume", "restore", "--node", node, name);
+
+    assertThat(output).contains("Restored volume " + name + " ", "Restored volume " + second);
+    assertThat(manager.volumes(target).get(name)).isEqualTo(SAVED);
+    assertThat(manager.volumes(target).get(second)).isEqualTo(SAVED);
+    awaitRunningOn(target);
+  }
+
+  @Test
+  void oneVolumeCanBeRestoredAlone() throws IOException {
+    String second = deployTwoVolumesWithSnapshots();
+
+    cli.runOk("volume", "restore", "--alone", second);
+
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
+    assertThat(manager.volumes(SELF).get(second)).isEqualTo(SAVED);
+  }
+
+  @Test
+  void failureOfOneDownloadKeepsAllVolumesAndTheTask() throws IOException {
+    String second = deployTwoVolumesWithSnapshots();
+    Id task = running().getFirst().id();
+    restic.afterNext("restore", _ -> new Exit(1, "", "Fatal: no space left on device"));
+
+    assertThat(error(3, "volume", "restore", name))
+        .contains(name + " is unchanged", second + " is unchanged");
+
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
+    assertThat(manager.volumes(SELF).get(second)).isEqualTo(NEWER);
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
+  void runThatLacksOneVolumeIsNotRestoredByDefault() throws IOException {
+    String second = deployTwoVolumesWithSnapshots();
+    restic.afterNext("backup", _ -> new Exit(3, "", "error: read: input/output error"));
+    cli.runOk("backup", "run", name);
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.FAILED);
+
+    String error = error(1, "volume", "restore", second);
+
+    assertThat(error).containsSubsequence("data from two times", "--snapshot", "--alone");
+    cli.runOk("volume", "restore", "--snapshot", error.split("--snapshot |'\\. ", -1)[1], name);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(SAVED);
+    assertThat(manager.volumes(SELF).get(second)).isEqualTo(SAVED);
+  }
+
   @Test
   void standaloneContainerRejectsARestoreBeforeTheServiceStops() throws IOException {
     deployWithSnapshot();

@@ -10,9 +10,11 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
+import dev.skep.api.volume.RestoreGroups;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Creates the objects and operations of the simulations that back up and restore volumes. */
 final class BackupOperations {
@@ -100,6 +102,22 @@ final class BackupOperations {
     return Operation.of(
         "restore " + volume + " on " + node,
         (state, request) -> VolumeRestoreAdmission.start(state, request, volume, selection),
+        _ -> {});
+  }
+
+  /** Restores a volume along with the other volumes of its services. */
+  static Operation restoreGroup(String backup, String volume, String node) {
+    VolumeRestoreRequest selection = new VolumeRestoreRequest(backup, "snapshot", volume, node);
+    return Operation.of(
+        "restore the group of " + volume + " on " + node,
+        (state, request) ->
+            VolumeRestoreAdmission.start(
+                state,
+                request,
+                volume,
+                selection,
+                RestoreGroups.companions(state, volume).stream()
+                    .collect(Collectors.toMap(name -> name, _ -> "snapshot"))),
         _ -> {});
   }
 

@@ -60,7 +60,8 @@ class ScriptedVolumeSimulationTest
           Script::firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot,
           Script::retentionKeepsTheSnapshotsFromBeforeARestore,
           Script::removedStandbyKeepsTheOnlyCopy,
-          Script::lateDeletionSparesTheCopyOfTheNextLeader);
+          Script::lateDeletionSparesTheCopyOfTheNextLeader,
+          Script::volumesOfAServiceAreRestoredTogetherOrNotAtAll);
 
   @Test
   void everyScriptPasses() {
@@ -415,6 +416,29 @@ class ScriptedVolumeSimulationTest
 
       runBackup(5);
       assertThat(cluster.observed()).contains("snapshot pruned");
+    }
+
+    void volumesOfAServiceAreRestoredTogetherOrNotAtAll() {
+      restoreGroup(2);
+      world.submit(BackupOperations.cancelRestore("db-wal"));
+      await("both restores have ended", () -> restores().noneMatch(VolumeRestore::isActive));
+
+      restoreGroup(4);
+      await(
+          "both volumes are restored",
+          () -> restores().skip(2).allMatch(it -> it.phase() == Phase.SUCCEEDED));
+      awaitWriter("db");
+    }
+
+    private void restoreGroup(int total) {
+      awaitWriter("db");
+      String node = cluster.hostOf("db").orElseThrow().name();
+      world.submit(BackupOperations.restoreGroup(VolumeCluster.RESTORED_BACKUP, "db", node));
+      await("both restores have started", () -> restores().count() == total);
+    }
+
+    private Stream<VolumeRestore> restores() {
+      return cluster.state().backups().flatMap(backup -> backup.restores().stream());
     }
 
     private void runBackup(int number) {

@@ -1,12 +1,14 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.RestoreGroups;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -169,7 +171,7 @@ final class VolumeDataInvariant implements Invariant {
                 .activeRestores()
                 .flatMap(restore -> after.restore(restore.id()).stream())
                 .filter(restore -> restore.phase() == VolumeRestore.Phase.SUCCEEDED)
-                .forEach(this::checkRestored);
+                .forEach(restore -> checkRestored(after, restore));
         default -> {}
       }
     }
@@ -195,7 +197,14 @@ final class VolumeDataInvariant implements Invariant {
         : copy.content == original.content;
   }
 
-  private void checkRestored(VolumeRestore restore) {
+  private void checkRestored(ScheduledBackup backup, VolumeRestore restore) {
+    if (RestoreGroups.of(backup, restore).stream()
+        .anyMatch(it ->
+            it.isCancelable()
+                || (it.failure() != null && it.failure().is(ReasonCode.VOLUME_RESTORE_FAILED)))) {
+      throw new InvariantViolation(
+          "a restore switches all volumes of its group or none", restore.toString());
+    }
     if (find(restore.node(), restore.volume())
         .filter(
             volume -> volume.incomplete || !volume.content.isDownloadOf(restore.id().toString()))

@@ -180,6 +180,9 @@ final class VolumeScenario implements Invariant {
     switch (random.below(10)) {
       case 0 -> replace(cluster.backups().getFirst());
       case 1, 2 -> world.submit(BackupOperations.cancelRestore(volume));
+      case 3, 4, 5 ->
+          world.submit(
+              BackupOperations.restoreGroup(VolumeCluster.RESTORED_BACKUP, volume, host.name()));
       default ->
           world.submit(
               BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, volume, host.name()));

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.value.Immutable;
 import java.time.Instant;
 
 /**
@@ -15,6 +16,7 @@ import java.time.Instant;
  * @param restored whether that instance began as the restore of an earlier snapshot
  * @param complete whether the run recorded in the repository that the snapshot has all files
  * @param consistent false if restic read the files while a container could change them
+ * @param run the ID of the run that saved it, or empty if it is unknown
  */
 public record BackupSnapshotView(
     String id,
@@ -25,7 +27,26 @@ public record BackupSnapshotView(
     String instance,
     boolean restored,
     boolean complete,
-    boolean consistent) {
+    boolean consistent,
+    String run) {
+  public BackupSnapshotView {
+    run = Immutable.string(run);
+  }
+
+  /** Creates a snapshot whose run is unknown. */
+  public BackupSnapshotView(
+      String id,
+      Instant time,
+      String target,
+      String backup,
+      String cluster,
+      String instance,
+      boolean restored,
+      boolean complete,
+      boolean consistent) {
+    this(id, time, target, backup, cluster, instance, restored, complete, consistent, "");
+  }
+
   /** Returns whether both snapshots contain the same instance of the same target. */
   public boolean hasSameSource(BackupSnapshotView other) {
     return target.equals(other.target)

@@ -12,14 +12,22 @@ import java.util.List;
  * @param node the node that receives the data; by default, the volume's node if it is available
  * @param force whether to restore although that can lose data. The {@code force} parameter has the
  *     same effect.
+ * @param alone whether to restore only this volume. By default, the other volumes of its services
+ *     are restored from the same run of the backup, unless the source is another volume.
  */
 public record VolumeRestoreRequest(
-    String backup, String snapshot, String source, String node, boolean force) {
+    String backup, String snapshot, String source, String node, boolean force, boolean alone) {
   public VolumeRestoreRequest {
     backup = Immutable.string(backup);
     snapshot = Immutable.string(snapshot);
     source = Immutable.string(source);
     node = Immutable.string(node);
+  }
+
+  /** Creates a request that includes the other volumes of the same services. */
+  public VolumeRestoreRequest(
+      String backup, String snapshot, String source, String node, boolean force) {
+    this(backup, snapshot, source, node, force, false);
   }
 
   /** Creates a request that is not forced. */
@@ -37,6 +45,7 @@ public record VolumeRestoreRequest(
    * @param warnings the consequences that the user should know about
    * @param blocked whether a service cannot start on the node, which a warning explains
    * @param unused whether no service mounts the volume, so that the restore stops no task
+   * @param companions the restores of the other volumes of the same services
    */
   public record Started(
       String id,
@@ -45,9 +54,31 @@ public record VolumeRestoreRequest(
       BackupSnapshotView snapshot,
       List<String> warnings,
       boolean blocked,
-      boolean unused) {
+      boolean unused,
+      List<Companion> companions) {
     public Started {
       warnings = Immutable.list(warnings);
+      companions = Immutable.list(companions);
+    }
+
+    /** Creates the response for a single volume. */
+    public Started(
+        String id,
+        String backup,
+        String node,
+        BackupSnapshotView snapshot,
+        List<String> warnings,
+        boolean blocked,
+        boolean unused) {
+      this(id, backup, node, snapshot, warnings, blocked, unused, List.of());
     }
   }
+
+  /**
+   * The restore of a volume that is restored along with the requested one.
+   *
+   * @param id the ID of the restore
+   * @param snapshot the selected snapshot, whose target is the volume
+   */
+  public record Companion(String id, BackupSnapshotView snapshot) {}
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.volume;
 
+import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import dev.skep.cli.command.base.CliException;
@@ -10,6 +11,11 @@ import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.BackupFormatter;
 import dev.skep.cli.text.DockerFormat;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -19,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /** Starts the restore of a volume and reports its progress. The leader performs the restore. */
 @Command(
     name = "restore",
-    description = "Download and verify a snapshot, and restart a volume's tasks with its data")
+    description = "Restore a volume and the other volumes of its service from one run of a backup")
 final class VolumeRestoreCommand extends ClientCommand {
   @Option(
       names = "--backup",
@@ -38,6 +44,9 @@ final class VolumeRestoreCommand extends ClientCommand {
       paramLabel = "VOLUME",
       description = "Restore a snapshot of another volume")
   private String source = "";
+
+  @Option(names = "--alone", description = "Leave the other volumes of the service as they are")
+  private boolean alone;
 
   @Option(
       names = "--node",
@@ -66,7 +75,7 @@ final class VolumeRestoreCommand extends ClientCommand {
       description = "Volume that receives the data: its name, or SERVICE:PATH")
   private String name = "";
 
-  private String phase = "";
+  private final Set<String> printed = new HashSet<>();
 
   /** A script can add {@code --force} to a remedy that already has it. */
   @Override
@@ -78,30 +87,24 @@ final class VolumeRestoreCommand extends ClientCommand {
   public Integer call() {
     String path = Listing.VOLUMES.path(name);
     if (cancel) {
-      if (!(backup + snapshot + source + node).isEmpty()) {
+      if (alone || !(backup + snapshot + source + node).isEmpty()) {
         throw CliException.usage(
-            "--cancel cannot be used with --backup, --snapshot, --from or --node");
+            "--cancel cannot be used with --backup, --snapshot, --from, --alone or --node");
       }
       daemon().delete(path + "/restore");
       println("Canceled the restore of volume " + name);
       return ok();
     }
     invocation().printNotice("Looking up the snapshot");
-    VolumeRestoreRequest request = new VolumeRestoreRequest(backup, snapshot, source, node, force);
+    VolumeRestoreRequest request =
+        new VolumeRestoreRequest(backup, snapshot, source, node, force, alone);
     VolumeRestoreRequest.Started started =
         daemon()
             .withLongTimeout()
             .post(path + "/restore", request, VolumeRestoreRequest.Started.class);
     started.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
-    if (!started.snapshot().consistent()) {
-      invocation()
-          .printNotice(
-              "warning: snapshot %s is not consistent, because its files could change while they were read; a database in it may be damaged, so check the data, or choose another snapshot from 'skep backup snapshots %s'"
-                  .formatted(started.snapshot().id(), started.backup()));
-    }
-    println(
-        "Restoring volume %s on %s from %s"
-            .formatted(name, started.node(), BackupFormatter.line(started.snapshot(), now())));
+    announce(started, name, started.snapshot());
+    started.companions().forEach(it -> announce(started, it.snapshot().target(), it.snapshot()));
     if (!detach) {
       Waiter waiter = timeout.waiter(invocation());
       waiter.await(
@@ -115,33 +118,64 @@ final class VolumeRestoreCommand extends ClientCommand {
     return ok();
   }
 
-  private WaitStatus<BackupView.Restore> check(VolumeRestoreRequest.Started started) {
+  private void announce(
+      VolumeRestoreRequest.Started started, String volume, BackupSnapshotView saved) {
+    if (!saved.consistent()) {
+      invocation()
+          .printNotice(
+              "warning: snapshot %s is not consistent, because its files could change while they were read; a database in it may be damaged, so check the data, or choose another snapshot from 'skep backup snapshots %s'"
+                  .formatted(saved.id(), started.backup()));
+    }
+    println(
+        "Restoring volume %s on %s from %s"
+            .formatted(volume, started.node(), BackupFormatter.line(saved, now())));
+  }
+
+  private WaitStatus<List<BackupView.Restore>> check(VolumeRestoreRequest.Started started) {
     String path = Listing.BACKUPS.path(started.backup()) + "?fresh=true";
-    BackupView.Restore restore =
+    List<String> ids =
+        Stream.concat(
+                Stream.of(started.id()),
+                started.companions().stream().map(VolumeRestoreRequest.Companion::id))
+            .toList();
+    List<BackupView.Restore> restores =
         clusterClient().get(path, BackupView.class).restores().stream()
-            .filter(it -> it.id().equals(started.id()))
-            .findFirst()
-            .orElse(null);
-    if (restore == null) {
+            .filter(it -> ids.contains(it.id()))
+            .toList();
+    if (restores.size() < ids.size()) {
       return WaitStatus.failed(
           "the restore is no longer in the history of backup " + started.backup());
     }
-    if (restore.phase().equals("failed")) {
-      return WaitStatus.failed(restore.message());
+    List<String> failures = new ArrayList<>();
+    List<BackupView.Restore> active = new ArrayList<>();
+    for (BackupView.Restore restore : restores) {
+      switch (restore.phase()) {
+        case "failed" -> failures.add(restore.message());
+        case "succeeded" -> printOnce(DockerFormat.capitalize(restore.message()));
+        default -> active.add(restore);
+      }
     }
-    boolean announced = phase.equals(restore.phase());
-    phase = restore.phase();
-    if (!announced && !(started.unused() && phase.equals("stopping"))) {
-      println(
-          switch (phase) {
+    if (active.isEmpty()) {
+      return failures.isEmpty()
+          ? WaitStatus.done(restores)
+          : WaitStatus.failed(String.join("; ", failures));
+    }
+    BackupView.Restore first = active.getFirst();
+    if (!(started.unused() && first.phase().equals("stopping"))) {
+      printOnce(
+          switch (first.phase()) {
             case "downloading" -> "Downloading and verifying the data";
             case "stopping" -> "Stopping its tasks";
-            case "switching" -> "Switching to the restored data";
-            default -> DockerFormat.capitalize(restore.message());
+            default -> "Switching to the restored data";
           });
     }
-    return phase.equals("succeeded")
-        ? WaitStatus.done(restore)
-        : WaitStatus.pending("the restore of volume %s is in phase '%s'".formatted(name, phase));
+    return WaitStatus.pending(
+        "the restore of volume %s is in phase '%s'".formatted(first.volume(), first.phase()));
+  }
+
+  private void printOnce(String line) {
+    if (printed.add(line)) {
+      println(line);
+    }
   }
 }

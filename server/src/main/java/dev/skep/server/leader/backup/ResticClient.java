@@ -154,6 +154,7 @@ public record ResticClient(
     List<String> arguments = new ArrayList<>(List.of("backup", ResticOutput.pathOf(name)));
     arguments.add(
         "--tag=" + ResticOutput.INSTANCE_TAG + BackupTargets.instanceOf(state, name, node.id()));
+    arguments.add("--tag=" + ResticOutput.RUN_TAG + operation);
     if (state.volumeByName(name).map(Volume::restore).isPresent()) {
       arguments.add("--tag=" + ResticOutput.RESTORED_TAG);
     }

@@ -26,6 +26,7 @@ final class ResticOutput {
   static final String CLUSTER_FILE = "/cluster.age";
   static final String CLUSTER_TAG = "cluster=";
   static final String INSTANCE_TAG = "instance=";
+  static final String RUN_TAG = "run=";
   static final String RESTORED_TAG = "restored";
   static final String INCONSISTENT_TAG = "inconsistent";
   private static final String TREE_TAG = "tree=";
@@ -165,7 +166,8 @@ final class ResticOutput {
         tagOf(item, INSTANCE_TAG),
         item.at("tags").strings().contains(RESTORED_TAG),
         complete,
-        !item.at("tags").strings().contains(INCONSISTENT_TAG));
+        !item.at("tags").strings().contains(INCONSISTENT_TAG),
+        tagOf(item, RUN_TAG));
   }
 
   private static String idOf(Tree item) {

@@ -9,6 +9,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.volume.RestoreGroups;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import dev.skep.controllers.backup.SnapshotListing;
@@ -22,9 +23,12 @@ import dev.skep.server.ops.access.ChangeRequest;
 import dev.skep.server.ops.access.ImpactReview;
 import dev.skep.server.ops.access.Permission;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Runs scheduled backups on request, and restores volumes from them. */
 public final class BackupOperations {
@@ -126,9 +130,19 @@ public final class BackupOperations {
       try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
         volumes.requireNoStandaloneContainer(volume);
       }
-      BackupSnapshotView snapshot =
-          SnapshotSelection.select(
-              state, name, volume, options, list(change.cluster(), backup, node));
+      RestorePoint point =
+          RestorePoint.select(state, backup, volume, options, list(change.cluster(), backup, node));
+      BackupSnapshotView snapshot = point.snapshot();
+      Map<String, String> companions =
+          point.companions().stream()
+              .collect(Collectors.toMap(BackupSnapshotView::target, BackupSnapshotView::id));
+      try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
+        for (String companion : companions.keySet()) {
+          // This rejects a node on which the companion's other services cannot run.
+          RestoreSelection.node(state, companion, node.id().toString());
+          volumes.requireNoStandaloneContainer(companion);
+        }
+      }
       if (abandoned.getAsBoolean()) {
         throw Rejection.failedPrecondition("the client disconnected before the restore started");
       }
@@ -138,19 +152,29 @@ public final class BackupOperations {
       SubmitResult result =
           change
               .submitConfirmed((latest, request) ->
-                  VolumeRestoreAdmission.start(latest, request, volume, selection))
+                  VolumeRestoreAdmission.start(latest, request, volume, selection, companions))
               .toCompletableFuture()
               .join();
-      List<String> obstacles = VolumeImpact.ofMove(state, volume, node);
+      List<String> obstacles =
+          VolumeImpact.ofMove(
+              state, Stream.concat(Stream.of(volume), companions.keySet().stream()).toList(), node);
+      Id id = result.admitted().transaction().id();
       return new VolumeRestoreRequest.Started(
-          result.admitted().transaction().id().toString(),
+          id.toString(),
           name,
           node.meta().name(),
           snapshot,
-          ImpactReview.unconfirmedWarnings(result.admitted(), obstacles),
+          ImpactReview.unconfirmedWarnings(
+              result.admitted(),
+              Stream.concat(point.warnings().stream(), obstacles.stream()).toList()),
           !obstacles.isEmpty(),
           !VolumeUse.isMounted(state, volume)
-              && VolumeUse.usersOn(state, node.id(), volume).isEmpty());
+              && VolumeUse.usersOn(state, node.id(), volume).isEmpty(),
+          point.companions().stream()
+              .map(it ->
+                  new VolumeRestoreRequest.Companion(
+                      RestoreGroups.idOf(id, it.target()).toString(), it))
+              .toList());
     });
   }
 

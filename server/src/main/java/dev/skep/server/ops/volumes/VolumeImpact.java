@@ -103,10 +103,16 @@ public final class VolumeImpact {
 
   /** Returns a warning for each other volume that keeps a service away from a move's target. */
   public static List<String> ofMove(ClusterState state, String name, Node target) {
-    return VolumeLookup.followers(state, name)
+    return ofMove(state, List.of(name), target);
+  }
+
+  /** Returns the warnings for volumes that arrive on a node together. */
+  static List<String> ofMove(ClusterState state, List<String> names, Node target) {
+    return names.stream()
+        .flatMap(name -> VolumeLookup.followers(state, name))
         .flatMap(task ->
             VolumeUse.bindings(state, task).stream()
-                .filter(other -> !other.name().equals(name) && !target.id().equals(other.node()))
+                .filter(other -> !names.contains(other.name()) && !target.id().equals(other.node()))
                 .filter(other -> !other.isRelocatingTo(target.id()))
                 .map(other ->
                     "service %s also uses volume %s on node %s, and waits until you %s it to %s"
