@@ -10,8 +10,10 @@ import dev.skep.api.model.StandbySpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
+import dev.skep.api.volume.FailoverDependencies;
 import dev.skep.api.volume.Failovers;
 import dev.skep.controllers.health.StandbyHealth;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.stream.Stream;
@@ -22,7 +24,7 @@ public final class StandbyCheck {
 
   /**
    * Checks the services that a transaction creates or changes, and warns if one has no second node
-   * or prevents an automatic failover.
+   * or prevents an automatic failover, or if a dependency could not follow a failover.
    *
    * @throws dev.skep.admission.decision.RejectedException if a volume with a standby would also be
    *     mounted without pinning. Such a task needs its own volume with that name on each node.
@@ -51,6 +53,19 @@ public final class StandbyCheck {
                 tx.warn(new AdmissionWarning(ChangeRisk.FAILOVER_UNAVAILABLE, text, false)));
       }
     });
+    if (!changed.isEmpty() && after.values().stream().anyMatch(spec -> spec.standby() != null)) {
+      warnAboutDependencies(state, tx);
+    }
+  }
+
+  /** Reports only new problems, because the others can belong to unrelated stacks. */
+  private static void warnAboutDependencies(ClusterState state, TransactionBuilder tx) {
+    List<String> warnings = FailoverDependencies.warnings(state, tx.servicesAfter(state));
+    List<String> known = warnings.isEmpty() ? List.of() : FailoverDependencies.warnings(state);
+    warnings.stream()
+        .filter(text -> !known.contains(text))
+        .forEach(
+            text -> tx.warn(new AdmissionWarning(ChangeRisk.FAILOVER_UNAVAILABLE, text, false)));
   }
 
   private static void requirePinned(Id id, ServiceSpec spec, Id otherId, ServiceSpec other) {

@@ -155,7 +155,8 @@ public enum ReasonCode {
           + "name, such as the standby copy of a volume that was released.",
       "volume, node",
       "volume {volume} cannot be created on node {node}, which has an incomplete copy with that "
-          + "name; if its data is no longer needed, run '{remedy1}'",
+          + "name; it may be the only copy of the data, so check the copies with '{remedy1}', and make another node available or save its files; then, to start with an empty volume there, run '{remedy2}'",
+      safe("skep describe volume {volume}", "list the copies of the volume"),
       destructive("skep volume rm --force --node {node} {volume}", "delete the incomplete copy")),
   VOLUME_NODE_REMOVED(
       Category.VOLUME_UNAVAILABLE,
@@ -189,9 +190,8 @@ public enum ReasonCode {
       Category.VOLUME_UNAVAILABLE,
       "The task's volume is not bound, and the only usable copy was left behind by a move or restore.",
       "volume, node, newerNode",
-      "waiting for volume {volume}, whose copy on node {node} has been outdated since the volume was bound to node {newerNode}[; {causes}]; to use the outdated copy, run '{remedy1}', or delete it with '{remedy2}'",
-      destructive("skep volume move {volume} {node}", "continue with the outdated copy"),
-      destructive("skep volume rm --force --node {node} {volume}", "delete the outdated copy")),
+      "waiting for volume {volume}, whose copy on node {node} has been outdated since the volume was bound to node {newerNode}[; {causes}]; to use the outdated copy, run '{remedy1}'",
+      destructive("skep volume move {volume} {node}", "continue with the outdated copy")),
   VOLUME_UNCONFIRMED(
       Category.VOLUME_UNAVAILABLE,
       "After the cluster was restored or forced, a node that might have a newer copy of the volume has not reconnected.",

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Durability;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -12,7 +13,8 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.UnmountedVolumes;
+import dev.skep.api.state.DataMount;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
@@ -199,27 +201,45 @@ public final class BackupCoverage {
   }
 
   private void checkService(Id id, ServiceSpec service) {
-    usesOf(id, service).forEach(use -> checkUse(service.name(), use));
-    for (Mount mount : volumeMounts(service).filter(it -> !it.readOnly()).toList()) {
-      if (mount.source().isEmpty()) {
-        omitPath(service, mount.target(), "it is an anonymous volume");
-      } else if (VolumeUse.nameOf(mount, id, service, 1).isEmpty()) {
-        omit(mount.source(), "it is not a local volume with a fixed name");
+    usesOf(id, service)
+        .filter(use -> use.scope() != VolumeUse.Scope.UNPINNED)
+        .forEach(use -> checkUse(service.name(), use));
+    for (DataMount mount : TaskData.of(state, id, service).mounts()) {
+      if (mount.storage() == DataMount.Storage.NAMED_VOLUME) {
+        checkName(id, service, mount);
+      } else if (mount.isKept()) {
+        omitPath(
+            service,
+            mount.target(),
+            mount.storage() == DataMount.Storage.HOST_PATH
+                ? "it is a bind mount"
+                : "it is an anonymous volume, or a VOLUME of the image");
       }
     }
-    UnmountedVolumes.of(state, id, service)
-        .forEach(path ->
-            omitPath(
-                service,
-                path,
-                "the image declares it as a VOLUME, which the service does not mount"));
+  }
+
+  /** A network volume is shared without a declaration, but its data may still need a backup. */
+  private void checkName(Id id, ServiceSpec service, DataMount mount) {
+    boolean needsBackup =
+        mount.isKept()
+            || (mount.durability() == Durability.SHARED
+                && !service.task().container().data().containsKey(mount.target()));
+    if (needsBackup
+        && volumeMounts(service)
+            .filter(it -> it.source().equals(mount.source()))
+            .allMatch(it -> VolumeUse.nameOf(it, id, service, 1).isEmpty())) {
+      omit(mount.source(), "it is not a local volume with a fixed name");
+    }
   }
 
   private void checkUse(String service, VolumeUse use) {
     String name = use.name();
     if (backups.stream().noneMatch(backup -> backup.covers(name))) {
       if (use.writable()) {
-        omit(name, "no backup lists it, although service " + service + " writes to it");
+        omit(
+            name,
+            "no backup lists it, although service %s writes to it; add it to 'volumes', or %s"
+                .formatted(service, FailoverDependencies.disposableAdvice("PATH")));
       }
     } else if (saved.contains(name)) {
       if (use.writable()
@@ -249,7 +269,7 @@ public final class BackupCoverage {
   private void omitPath(ServiceSpec service, String path, String reason) {
     warnings.putIfAbsent(
         service.name() + " " + path,
-        "%s of service %s is not saved: %s; mount a named volume at that path"
-            .formatted(path, service.name(), reason));
+        "%s of service %s is not saved: %s; mount a named volume at that path, or %s"
+            .formatted(path, service.name(), reason, FailoverDependencies.disposableAdvice(path)));
   }
 }

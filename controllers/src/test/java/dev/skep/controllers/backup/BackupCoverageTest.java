@@ -2,7 +2,12 @@ package dev.skep.controllers.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Durability;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -12,6 +17,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.BackupCoverage;
 import dev.skep.controllers.ClusterFixture;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class BackupCoverageTest {
@@ -51,6 +57,40 @@ class BackupCoverageTest {
         .singleElement()
         .asString()
         .startsWith("volume " + copy + " is not saved: no backup lists it");
+  }
+
+  @Test
+  void offersToDeclareUnsavedDataDisposableAndAcceptsTheDeclaration() {
+    List<Mount> mounts =
+        List.of(
+            Mount.of(Mount.Type.VOLUME, "data", "/data", false),
+            Mount.of(Mount.Type.VOLUME, "", "/cache", false),
+            Mount.of(Mount.Type.VOLUME, "index", "/index", false),
+            Mount.of(Mount.Type.BIND, "/srv/logs", "/logs", false));
+    ServiceSpec base = Samples.spec("db", 1);
+    ContainerSpec container = base.task().container().withMounts(mounts);
+    Map<String, Durability> declarations =
+        Map.of(
+            "/cache",
+            Durability.DISPOSABLE,
+            "/index",
+            Durability.DISPOSABLE,
+            "/logs",
+            Durability.SHARED);
+
+    assertThat(omissions(base, container))
+        .hasSize(3)
+        .allMatch(warning -> warning.contains(": disposable}"));
+    assertThat(omissions(base, container.withData(declarations))).isEmpty();
+  }
+
+  private List<String> omissions(ServiceSpec base, ContainerSpec container) {
+    BackupSpec spec = backups.backup().spec();
+    return BackupCoverage.omissions(
+        fixture.state(),
+        spec,
+        List.of(spec),
+        Map.of(Samples.id("db"), base.withTask(base.task().withContainer(container))));
   }
 
   @Test

@@ -266,6 +266,20 @@ class CliLostVolumeTest {
   }
 
   @Test
+  void statusDoesNotAdviseDeletingTheReleasedCopyOfAnUnboundVolume() {
+    Polling.until(() -> other().description().hasLocalVolume("data"));
+    run("service scale -d shop_db=0");
+    Polling.until(() -> state().tasks().noneMatch(Task::occupiesNode));
+
+    manager.commit(
+        new Mutation.Put(state().volumeByName("data").orElseThrow().released(List.of(OTHER))));
+
+    assertThat(cli.skep("status").out())
+        .contains("released copy", "only copy")
+        .doesNotContain("volume rm");
+  }
+
+  @Test
   void statusDoesNotAdviseDeletingABoundCopyThatIsStillRecordedAsReleased() {
     Polling.until(() -> other().description().hasLocalVolume("data"));
 

@@ -21,10 +21,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how the CLI shows a standby. No task runs rounds, so the tests record their results. */
 class CliStandbyStatusTest {
@@ -166,6 +169,52 @@ class CliStandbyStatusTest {
     cli.runOk("node", "update", "--availability=pause", "node-2");
 
     assertThat(output("status")).contains("volume shop_data cannot fail over", "paused");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          volumes: ['cache:/data']                                           | has volume base_cache; give it
+          volumes: ['/srv/cache:/data']                                      | has /srv/cache; keep those files
+          volumes: ['cache:/data'], x-skep: {standby: {every: 1h}}           | fails over only on request
+          volumes: ['cache:/data'], x-skep: {data: {/data: disposable}}      |
+          volumes: ['/data']                                                 |
+          """)
+  void applyAndStatusNameADependencyThatCannotFailOver(String cache, @Nullable String obstacle)
+      throws IOException {
+    cli.write(
+        "base.yml",
+        """
+        name: base
+        services:
+          api: {image: "api:1", depends_on: [redis]}
+          redis: {image: "redis:7", %s}
+        volumes: {cache: {}}
+        """
+            .formatted(cache));
+    cli.runOk("apply", "-f", "base.yml");
+    cli.write(
+        "stack.yml",
+        STACK
+                .formatted(1)
+                .replace(
+                    "standby: {every: 1h}",
+                    "{singleton: true, standby: {every: 1h, failover: automatic, max_age: 5h}}")
+            + "x-skep: {depends_on: [base/api]}");
+
+    CliResult apply = cli.skep("apply", "-f", "stack.yml");
+
+    assertThat(apply.code()).as(apply.err()).isZero();
+    String warning = "service shop_db can fail over, but depends on service base_redis";
+    for (String output : List.of(apply.out() + apply.err(), cli.skep("status").out())) {
+      if (obstacle == null) {
+        assertThat(output).doesNotContain(warning);
+      } else {
+        assertThat(output.replaceAll("\\s+", " ")).containsSubsequence(warning, obstacle);
+      }
+    }
   }
 
   @Test

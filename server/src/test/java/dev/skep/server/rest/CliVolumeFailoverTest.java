@@ -376,7 +376,7 @@ class CliVolumeFailoverTest {
     manager.commit(new Mutation.Put(volume("data").withMissing(true)));
 
     assertThat(cli.skep("status").out())
-        .contains(copy + " on node node-2 may have writes", "compare it with the other copies")
+        .contains(copy + " on node node-2 may have writes", "may be the only copy")
         .doesNotContain("volume rm --force --node node-2 " + copy);
   }
 

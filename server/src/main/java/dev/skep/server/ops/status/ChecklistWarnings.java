@@ -159,7 +159,7 @@ final class ChecklistWarnings {
             Warning.of(
                 WarningReason.VOLUME_NOT_BACKED_UP,
                 ("no scheduled backup saves %s; add %s to the 'volumes' of a Backup that has a"
-                        + " schedule, or set 'x-skep.pin: false' on a volume that can start empty")
+                        + " schedule, or if a volume can start empty, set 'x-skep.data: {PATH: disposable}' for its service")
                     .formatted(describe("volume", volumes), volumes.size() == 1 ? "it" : "them")));
   }
 

@@ -22,6 +22,7 @@ import dev.skep.api.value.Strings;
 import dev.skep.api.volume.BackupCoverage;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
+import dev.skep.api.volume.FailoverDependencies;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeHistory;
@@ -85,6 +86,7 @@ final class StatusWarnings {
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
+            pinnedDependencies(state),
             violatedRules(state),
             concentratedReplicas(state),
             sharedCredentials(state),
@@ -272,12 +274,11 @@ final class StatusWarnings {
                         adviseRecovery(state, copy.volume(), copy.name(), copy.node()))));
   }
 
-  /**
-   * Does not advise deleting a copy while no primary is available, because it may be the only one.
-   */
+  /** Advises deleting a copy only while another one is in use, because it may be the only one. */
   private static String adviseRecovery(ClusterState state, String volume, String copy, Node node) {
-    return isPrimaryLost(state, volume)
-        ? "compare it with the other copies in 'skep describe volume %s'".formatted(volume)
+    return !hasCopyInUse(state, volume)
+        ? "it may be the only copy, so keep it, and compare the copies in 'skep describe volume %s'"
+            .formatted(state.volumeByName(volume).isPresent() ? volume : copy)
         : "recover them, and then delete it with 'skep volume rm --force --node %s %s'"
             .formatted(node.meta().name(), copy);
   }
@@ -286,7 +287,7 @@ final class StatusWarnings {
   private static Stream<Warning> replacedVolumes(ClusterState state) {
     return DivergedCopies.replaced(state).stream()
         .filter(volume -> !volume.node().isDown() && VolumeUse.isMounted(state, volume.other()))
-        .filter(volume -> !isPrimaryLost(state, volume.other()))
+        .filter(volume -> hasCopyInUse(state, volume.other()))
         .map(volume ->
             Warning.of(
                 WarningReason.REPLACED_VOLUME,
@@ -295,11 +296,11 @@ final class StatusWarnings {
                     .formatted(volume.name(), volume.node().meta().name(), volume.other())));
   }
 
-  private static boolean isPrimaryLost(ClusterState state, String name) {
+  private static boolean hasCopyInUse(ClusterState state, String name) {
     return state
         .volumeByName(name)
-        .filter(it -> it.node() != null)
-        .filter(it -> Failovers.isPrimaryLost(state, Standbys.members(state, it)))
+        .filter(it -> it.isEstablished() && !it.isMissingOrOutdated())
+        .filter(it -> !Failovers.isPrimaryLost(state, Standbys.members(state, it)))
         .isPresent();
   }
 
@@ -318,7 +319,7 @@ final class StatusWarnings {
                 .map(node ->
                     Warning.of(
                         WarningReason.RELEASED_VOLUME_COPY,
-                        "node %s has a released copy of volume %s, which may have writes that the copy in use lacks; %s"
+                        "node %s has a released copy of volume %s, which may have writes that no other copy has; %s"
                             .formatted(
                                 node.meta().name(),
                                 volume.name(),
@@ -396,6 +397,12 @@ final class StatusWarnings {
         .filter(group -> group.spec().failover() == StandbySpec.Failover.AUTOMATIC)
         .flatMap(group -> group.services().stream().flatMap(it -> unfencedWrites(state, group, it)))
         .map(message -> Warning.of(WarningReason.STANDBY_WRITER_NOT_FENCED, message));
+  }
+
+  private static Stream<Warning> pinnedDependencies(ClusterState state) {
+    return FailoverDependencies.warnings(state).stream()
+        .limit(MAX_MISPLACED_SERVICES)
+        .map(message -> Warning.of(WarningReason.STANDBY_DEPENDENCY_PINNED, message));
   }
 
   private static Stream<String> unfencedWrites(
