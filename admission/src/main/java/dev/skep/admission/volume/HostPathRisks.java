@@ -10,6 +10,7 @@ import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Describes what a change to a node does to the services that a bind mount pins to it. */
@@ -34,7 +35,7 @@ public final class HostPathRisks {
                 .stream());
   }
 
-  /** Returns a warning that requires force for each service whose files leave with a node. */
+  /** Returns a warning for each host path that leaves with a node. The user must name the path. */
   static Stream<AdmissionWarning> ofRemoval(ClusterState state, Node node) {
     return state
         .activeServices()
@@ -42,8 +43,12 @@ public final class HostPathRisks {
         .flatMap(service ->
             HostPathPins.of(state, service).stream()
                 .filter(pin -> pin.node().equals(node.id()))
-                .map(pin -> describeRemoval(state, service, pin, node)))
-        .map(message -> new AdmissionWarning(ChangeRisk.DATA_LOSS, message, true));
+                .map(pin ->
+                    new AdmissionWarning(
+                        ChangeRisk.DATA_LOSS,
+                        describeRemoval(state, service, pin, node),
+                        true,
+                        List.of(pin.path()))));
   }
 
   private static String describeRemoval(

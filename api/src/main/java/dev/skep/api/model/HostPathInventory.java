@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * What a node has found at the sources of writable bind mounts. It can be some seconds old, or much
+ * A node's findings for the sources of writable bind mounts. They can be some seconds old, or much
  * older if the node is down.
  *
  * @param paths the findings by path. A path that has files stays listed after its last service has

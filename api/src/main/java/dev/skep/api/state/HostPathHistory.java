@@ -19,11 +19,11 @@ import java.util.stream.Stream;
 
 /**
  * Knows where a service last wrote to a host path. The tasks themselves are the record, so it needs
- * no write of its own. When a task is deleted, the state machine copies its uses to the service.
- * Below {@link FeatureLevel#HOST_PATHS}, the task {@linkplain #isOnlyRecord is kept} instead.
+ * no extra write. When a task is deleted, the state machine copies its uses to the service. Below
+ * {@link FeatureLevel#HOST_PATHS}, the task {@linkplain #isOnlyRecord is kept} instead.
  */
 public final class HostPathHistory {
-  /** Of several replicas, the first one has the files that the service had before it was scaled. */
+  /** The first replica has the files that the service had before it was scaled. */
   private static final Comparator<Task> BY_RECENCY =
       Comparator.comparingLong(HostPathHistory::until)
           .thenComparing(Task::slot, Comparator.reverseOrder())

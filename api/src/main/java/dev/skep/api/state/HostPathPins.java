@@ -13,7 +13,7 @@ import java.util.Optional;
 /**
  * Defines which tasks a bind mount pins. A service with a single replica stays on the node on which
  * it {@linkplain HostPathHistory last used} a host path with {@linkplain TaskData kept data}.
- * Several replicas use the files of their own nodes, and the output of a job does not count.
+ * Several replicas use each node's files, and the output of a job does not count.
  */
 public final class HostPathPins {
   private HostPathPins() {}

@@ -6,6 +6,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -74,12 +75,17 @@ public record StandbyHealth(
   /**
    * Returns why the services could not start on the node of the latest round now, for example
    * because it is drained. That is normal during maintenance, so it does not affect the condition.
+   * Data in a host path is an obstacle if the failover is meant to be automatic.
    */
   public Optional<Reason> findFailoverObstacle() {
     return group
         .latest()
         .filter(round -> !isLost(round.copy()))
-        .flatMap(_ -> FailoverTargets.findObstacle(state, group.volumes()));
+        .flatMap(_ -> FailoverTargets.findObstacle(state, group.volumes()))
+        .or(() ->
+            group.spec().failover() == StandbySpec.Failover.AUTOMATIC
+                ? VolumeMoves.findHostData(state, group.volumes())
+                : Optional.empty());
   }
 
   /** Returns whether an event has reported a degraded condition, and none has reported its end. */

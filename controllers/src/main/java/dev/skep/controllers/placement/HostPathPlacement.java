@@ -215,7 +215,7 @@ final class HostPathPlacement {
 
   /**
    * Returns those of the nodes on which the task's stack uses its kept paths, or else all of them.
-   * The services of a stack are meant to share the files, even if there are none yet.
+   * The services of a stack must share the files, even if there are none yet.
    */
   List<CandidateNode> preferStack(Task task, ServiceSpec spec, List<CandidateNode> nodes) {
     List<String> paths = HostPathPins.keptPaths(state, task);

@@ -27,6 +27,7 @@ import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.health.StandbyHealth;
 import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.volume.FailoverCluster;
 import java.time.Duration;
@@ -385,5 +386,9 @@ class FailoverControllerTest {
 
     assertThat(db.status())
         .contains("refused because service db writes to the host path /srv/logs");
+    assertThat(
+            new StandbyHealth(fixture.state(), Standbys.groups(fixture.state()).getFirst())
+                .findFailoverObstacle())
+        .hasValueSatisfying(it -> assertThat(it.is(ReasonCode.HOST_PATH_NOT_COPIED)).isTrue());
   }
 }

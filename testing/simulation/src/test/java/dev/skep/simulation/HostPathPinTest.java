@@ -122,7 +122,7 @@ class HostPathPinTest {
     cluster.finishStops();
   }
 
-  /** Returns the nodes of the tasks that run and are meant to. */
+  /** Returns the nodes of the running tasks that are not stopping. */
   private List<String> runningOn() {
     return cluster.running().stream()
         .filter(Task::shouldRun)
@@ -279,7 +279,7 @@ class HostPathPinTest {
     setState("n2", Node.State.DOWN);
 
     assertThat(request((s, r) -> NodeAdmission.remove(s, r, "n2", false)).warnings())
-        .anyMatch(it -> it.requiresForce() && it.message().contains("/run/db on node n2"));
+        .anyMatch(it -> it.volumes().equals(List.of(PATH)) && it.message().contains("on node n2"));
 
     assertThat(waitReason().message()).contains("node n2, which has left the cluster");
     update(UNPIN);

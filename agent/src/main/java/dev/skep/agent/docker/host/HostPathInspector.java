@@ -17,8 +17,8 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -45,8 +45,8 @@ public final class HostPathInspector {
 
   private final Path mountInfo;
 
-  /** The inspections in progress, so that a path that hangs occupies only one thread. */
-  private final Map<String, FutureTask<Finding>> running = new ConcurrentHashMap<>();
+  /** The paths that are being inspected, so that one that hangs occupies only one thread. */
+  private final Set<String> running = ConcurrentHashMap.newKeySet();
 
   /** Creates an inspector for the paths that this process sees. */
   public HostPathInspector() {
@@ -63,10 +63,10 @@ public final class HostPathInspector {
    * @param compare whether to compute the digest of the files
    */
   public Finding inspect(String path, boolean compare) {
-    FutureTask<Finding> task = new FutureTask<>(() -> read(path, compare));
-    if (running.putIfAbsent(path, task) != null) {
+    if (!running.add(path)) {
       return Finding.of(Content.UNKNOWN);
     }
+    FutureTask<Finding> task = new FutureTask<>(() -> read(path, compare));
     Thread.ofPlatform().name("skep-host-path").daemon().start(task);
     try {
       return task.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

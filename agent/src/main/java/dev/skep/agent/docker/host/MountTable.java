@@ -40,7 +40,7 @@ final class MountTable {
     MountTable table = new MountTable();
     for (String line :
         new String(Files.readAllBytes(file), StandardCharsets.UTF_8).lines().toList()) {
-      List<String> fields = List.of(line.split(" "));
+      List<String> fields = List.of(line.split(" ", -1));
       int separator = fields.indexOf("-");
       if (separator > MOUNT_POINT_FIELD && separator + 1 < fields.size()) {
         String directory = unescape(fields.get(MOUNT_POINT_FIELD));
@@ -61,7 +61,7 @@ final class MountTable {
         closest = entry;
       }
     }
-    // A host that boots from the network has a root file system of its own.
+    // A host that boots from the network does not share its root file system.
     if (NETWORK_TYPES.contains(closest.type) && !closest.directory.equals("/")) {
       return Optional.of(Content.NETWORK);
     }

@@ -16,6 +16,7 @@ import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.WarningReason;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Cidr;
@@ -201,7 +202,11 @@ final class ChecklistWarnings {
         specs.stream()
             .filter(spec -> spec.isProxied() || !spec.endpoint().ports().isEmpty())
             .toList();
-    List<ServiceSpec> scalable = exposed.stream().filter(ChecklistWarnings::canOverlap).toList();
+    List<ServiceSpec> scalable =
+        exposed.stream()
+            .filter(ChecklistWarnings::canOverlap)
+            .filter(spec -> !hasPinningBindMount(state, spec))
+            .toList();
     return Stream.of(
             services(
                 WarningReason.NO_HEALTH_CHECK,
@@ -233,6 +238,13 @@ final class ChecklistWarnings {
       String message) {
     return grouped(
         reason, "service", specs.stream().filter(affected).map(ServiceSpec::name), message);
+  }
+
+  private static boolean hasPinningBindMount(ClusterState state, ServiceSpec spec) {
+    return state
+        .serviceByName(spec.name())
+        .filter(service -> !HostPathPins.keptPaths(state, service.id(), spec).isEmpty())
+        .isPresent();
   }
 
   /** Returns whether a second task can run next to the first one. */

@@ -394,6 +394,20 @@ class StatusViewsTest {
   }
 
   @Test
+  void doesNotAdviseASecondTaskForAServiceThatABindMountPins() {
+    ServiceSpec spec = checked(published("wiki", 1, 80));
+    List<Mount> mounts = List.of(Mount.of(Mount.Type.BIND, "/srv/wiki", "/data", false));
+    commit(
+        "wiki",
+        Samples.create(
+            spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts)))));
+
+    assertThat(status(true, NodeChecks.NONE).warnings())
+        .extracting(StatusView.Warning::reason)
+        .containsExactly("NoAutomaticRollback");
+  }
+
+  @Test
   void doesNotAdviseASecondTaskForAServiceWithAVolume() {
     ServiceSpec spec = checked(published("wiki", 1, 80));
     Mount mount = Mount.of(Mount.Type.VOLUME, "uploads", "/data", false);

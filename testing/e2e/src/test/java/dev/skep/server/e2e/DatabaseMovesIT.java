@@ -40,7 +40,8 @@ class DatabaseMovesIT {
         .isEqualTo("ext4");
     cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
     Bank bank = new Bank(cluster, shared);
-    bank.deploy(DATABASES, "{deploy: {labels: {dev.skep.unpinned-mounts: /shared}}}", "{}");
+    String keys = "{deploy: {labels: {dev.skep.unpinned-mounts: /shared}}}";
+    bank.deploy(DATABASES, keys, keys);
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       for (int move = 1; move <= MOVES; move++) {
         int number = move;

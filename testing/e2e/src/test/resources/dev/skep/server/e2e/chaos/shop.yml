@@ -15,7 +15,7 @@ services:
     configs: [{source: ledger, target: /append}]
     volumes: ["@SHARED@:/shared"]
     healthcheck: {test: [CMD, nc, 127.0.0.1, "80", -e, "true"], interval: 30s, timeout: 20s, start_period: 3m}
-    deploy: {replicas: 2}
+    deploy: {replicas: 2, labels: {dev.skep.unpinned-mounts: /shared}}
     x-skep:
       routes: ["ledger.internal:80"]
   web:
@@ -27,7 +27,7 @@ services:
     ports: ["127.0.0.1:@LOOPBACK_PORT@:80"]
     deploy:
       replicas: 2
-      labels: {entrypoint: "@ENTRYPOINT@"}
+      labels: {entrypoint: "@ENTRYPOINT@", dev.skep.unpinned-mounts: /shared}
       update_config: {order: start-first, failure_action: rollback}
     x-skep:
       routes: ["web.internal:80"]
