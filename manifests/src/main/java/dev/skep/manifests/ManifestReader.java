@@ -181,7 +181,8 @@ public final class ManifestReader {
     if (declared.isEmpty()) {
       return rejected();
     }
-    Mapping withJobs = PreStartJobs.expand(JobSection.expand(declared.get(), problems), problems);
+    Mapping withJobs =
+        PreStartJobs.expand(JobSection.expand(declared.get(), problems), dialect, problems);
     Mapping named =
         dialect.convertsComposeForms()
             ? new DerivedNames(new Namespace(options.stack()), problems).apply(withJobs)

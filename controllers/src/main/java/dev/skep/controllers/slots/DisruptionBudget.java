@@ -13,6 +13,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.VolumeSharing;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -104,7 +105,7 @@ public final class DisruptionBudget {
   private static OptionalInt limitOf(ClusterState state, Service service) {
     ServiceSpec spec = state.serviceRevision(service.revision()).orElseThrow().spec();
     long replicas = spec.replicas().orElse(0);
-    if ((spec.disruption() == null && (replicas < 2 || !VolumeUse.hasExclusiveVolumes(spec)))
+    if ((spec.disruption() == null && (replicas < 2 || !hasOwnData(spec)))
         || service.isRemoving()
         || OneTimeWork.isPerformedBy(state, service.id())) {
       return OptionalInt.empty();
@@ -118,6 +119,13 @@ public final class DisruptionBudget {
     return update == 0 || current == 0 || limit >= replicas
         ? OptionalInt.empty()
         : OptionalInt.of(limit);
+  }
+
+  /** Replicas that also share a volume must stop together to move, which a budget would forbid. */
+  private static boolean hasOwnData(ServiceSpec spec) {
+    return VolumeUse.hasExclusiveVolumes(spec)
+        && !(spec.sharesVolumes()
+            && VolumeSharing.candidates(spec).stream().anyMatch(VolumeUse::writable));
   }
 
   static Stream<Service> servicesSharing(ClusterState state, Service service) {

@@ -78,5 +78,8 @@ class SharedVolumeSchedulingTest {
   @Test
   void noDefaultBudgetKeepsTheReplicasFromMovingTogether() {
     assertThat(DisruptionBudget.covers(fixture.state(), fixture.service("web").id())).isFalse();
+
+    fixture.updateService("web", volume("cache-{{.Task.Slot}}"));
+    assertThat(DisruptionBudget.covers(fixture.state(), fixture.service("web").id())).isFalse();
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.support.KeyHandling;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.stream.Stream;
  * Expands each {@code pre_start} step of a service into a job that the service depends on. A step
  * therefore runs once for the whole service, and again whenever a change affects its job.
  */
-public record PreStartJobs(Mapping file, Problems problems) {
+public record PreStartJobs(Mapping file, Dialect dialect, Problems problems) {
   /** Maximum number of steps per service. Each job depends on all earlier ones. */
   static final int MAX_STEPS = 16;
 
@@ -57,13 +58,13 @@ public record PreStartJobs(Mapping file, Problems problems) {
    *
    * @param file the merged file in long syntax
    */
-  public static Mapping expand(Mapping file, Problems problems) {
+  public static Mapping expand(Mapping file, Dialect dialect, Problems problems) {
     Mapping services = file.mappingOrEmpty("services");
     if (services.entries().values().stream().noneMatch(it -> it.value().at(KEY).isPresent())) {
       return file;
     }
     LinkedHashMap<String, Entry> expanded = new LinkedHashMap<>(services.entries());
-    PreStartJobs jobs = new PreStartJobs(file, problems);
+    PreStartJobs jobs = new PreStartJobs(file, dialect, problems);
     services.entries().forEach((name, service) -> jobs.addJobs(name, service, expanded));
     return file.with("services", new Mapping(services.position(), expanded));
   }
@@ -162,16 +163,15 @@ public record PreStartJobs(Mapping file, Problems problems) {
         && !isShared(service, mount, volume)) {
       problems.warning(
           mount.position(),
-          "'pre_start' steps run once, on one node, so tasks might not see the files that they write to %s; use a network volume, or a named volume with one replica"
+          "'pre_start' steps run once, on one node, so tasks might not see the files that they write to %s; use a network volume, or a pinned volume"
               .formatted(mount.text("target")));
     }
   }
 
-  private static boolean isShared(Mapping service, Mapping mount, Mapping volume) {
+  private boolean isShared(Mapping service, Mapping mount, Mapping volume) {
     Tree deploy = service.at("deploy");
-    boolean singleTask =
-        !deploy.at("mode").text().startsWith("global")
-            && List.of("", "0", "1").contains(deploy.at("replicas").text());
+    boolean replicated = !deploy.at("mode").text().startsWith("global");
+    boolean singleTask = replicated && List.of("", "0", "1").contains(deploy.at("replicas").text());
     if (mount.text("type").equals("bind")) {
       // ProjectMounts reports a relative path that the tasks cannot share.
       return mount.text("source").startsWith(".")
@@ -179,8 +179,11 @@ public record PreStartJobs(Mapping file, Problems problems) {
               && (deploy.at("placement").at("constraints").isPresent()
                   || service.at("x-skep").at("placement").at("require").isPresent()));
     }
-    // The job and a single task are both placed on the node to which a local volume is pinned.
-    boolean pinned = singleTask && !volume.at("x-skep").at("pin").text().equals("false");
+    // The job and the tasks that share a copy are placed on the node to which a local volume is
+    // pinned.
+    boolean pinned =
+        (singleTask || (replicated && dialect.followsDockerCompose()))
+            && !volume.at("x-skep").at("pin").text().equals("false");
     return !mount.text("source").isEmpty()
         && (pinned
             || !VolumeOptions.storesDataOnNode(

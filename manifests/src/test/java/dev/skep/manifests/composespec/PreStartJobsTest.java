@@ -158,7 +158,7 @@ class PreStartJobsTest {
   @ParameterizedTest
   @CsvSource({
     "1, data:/d, false",
-    "2, data:/d, true",
+    "2, data:/d, false",
     "2, data:/d:ro, false",
     "2, nfs:/d, false",
     "1, /srv:/d, true",

@@ -106,6 +106,25 @@ class CliSharedVolumesTest {
   }
 
   @Test
+  void volumesOfTheSlotsMoveWithTheSharedOne() throws IOException {
+    putVolumeOnOtherNode();
+    manager.volumes(OTHER).put("cache-1", PHOTO);
+    manager.volumes(OTHER).put("cache-2", PHOTO);
+    Polling.until(() -> state().node(OTHER).orElseThrow().description().hasLocalVolume("cache-2"));
+    apply(
+        STACK
+            .formatted(2)
+            .replace("[\"uploads:", "[\"cache:/cache\", \"uploads:")
+            .replace("{uploads:", "{cache: {name: \"cache-{{.Task.Slot}}\"}, uploads:"));
+    awaitNodes(OTHER, OTHER);
+
+    run("volume move uploads node-1");
+
+    awaitNodes(SELF, SELF);
+    assertThat(manager.volumes(SELF).get("cache-2")).isEqualTo(PHOTO);
+  }
+
+  @Test
   void fileAddsAReplicaWithoutForceOrARestart() throws IOException {
     putVolumeOnOtherNode();
     apply(STACK.formatted(1));
