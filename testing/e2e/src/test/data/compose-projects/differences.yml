@@ -4,9 +4,7 @@ No `restart`:
   - 'exits/default-(success|failure): runs: 1 => many'
 Restarted containers:
   - 'exits/\S+ kept: /tmp/mark => none'
-Anonymous volumes:
-  - 'exits/always: kept: /anonymous/mark /named/mark /tmp/mark => /named/mark'
-  - 'warning: the data in the anonymous volume /anonymous is lost .*'
+  - 'exits/always: kept: /anonymous/mark /named/mark /tmp/mark => /anonymous/mark /named/mark'
 Unhealthy containers:
   - 'exits/unhealthy: runs: 1 => many'
 Missing external volume:

@@ -14,13 +14,14 @@ import dev.skep.agent.runtime.NodeStorage.TaskFootprint;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.task.ObservedContainer;
+import dev.skep.agent.task.SlotMounts;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.timing.AgentScheduler;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.model.ProxyService;
-import dev.skep.api.model.Volume;
+import dev.skep.api.model.Task;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
@@ -320,16 +321,24 @@ final class DiskEvictor {
   }
 
   /**
-   * Returns whether the task's spec mounts all of its anonymous volumes, which marks their data as
-   * disposable. A volume that only the image declares may hold data that the user meant to keep.
+   * Returns whether the task's anonymous volumes have no kept data, because that is in the volumes
+   * of its slot.
    */
   private boolean hasDisposableVolumes(TaskFootprint task) {
-    long mounted =
-        assigned(task.task().task()).stream()
-            .flatMap(it -> it.spec().container().mounts().stream())
-            .filter(it -> it.type() == Mount.Type.VOLUME && it.source().isEmpty() && !it.readOnly())
-            .count();
-    return task.volumes().stream().filter(Volume::isAnonymous).count() <= mounted;
+    Optional<TaskRecord> record = tasks.get().record(task.task().task());
+    List<String> imageVolumes =
+        record
+            .map(it -> it.lastStatus().container())
+            .map(Task.ContainerStatus::imageVolumes)
+            .orElse(List.of());
+    return record
+        .map(TaskRecord::assigned)
+        .filter(it -> it.slotStorage() != null || it.oneTime())
+        .filter(it ->
+            SlotMounts.of(it, imageVolumes).stream()
+                .map(Mount::source)
+                .allMatch(task.volumes()::contains))
+        .isPresent();
   }
 
   private Optional<AssignedTask> assigned(Id task) {

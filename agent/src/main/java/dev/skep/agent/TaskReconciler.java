@@ -10,6 +10,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.LifecycleStatus;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.PullDecision;
+import dev.skep.agent.task.SlotMounts;
 import dev.skep.agent.task.TaskAction;
 import dev.skep.agent.task.TaskContext;
 import dev.skep.agent.task.TaskContext.Failure;
@@ -341,11 +342,23 @@ final class TaskReconciler {
     record.afterInspection(scheduler.now());
   }
 
-  /** Returns the container's state and, if needed, the cause of its exit. May block. */
+  /**
+   * Returns the container's state and, if needed, the cause of its exit. The data of a container
+   * that has just exited belongs to its slot before anything else happens. May block.
+   */
   Observation observe() throws RuntimeFailure {
-    return record.needsExitCause()
-        ? taskExecutor.observeWithExitCause(record.handle())
-        : new Observation(taskExecutor.observe(record.handle()));
+    Observation found =
+        record.needsExitCause()
+            ? taskExecutor.observeWithExitCause(record.handle())
+            : new Observation(taskExecutor.observe(record.handle()));
+    @Nullable AssignedTask task = record.assigned();
+    if (task != null
+        && found.container() instanceof ObservedContainer.Exited exited
+        && !record.lastStatus().state().isTerminal()
+        && !SlotMounts.of(task, exited.imageVolumes()).isEmpty()) {
+      taskExecutor.runtime().keepAnonymousVolumes(task);
+    }
+    return found;
   }
 
   /**

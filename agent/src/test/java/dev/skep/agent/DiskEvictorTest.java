@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Durability;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task.StatusCause;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,10 +132,17 @@ class DiskEvictorTest {
   }
 
   @Test
-  void anonymousVolumeThatTheServiceMountsIsRemovedWithTheContainer() {
+  void disposableAnonymousVolumeIsRemovedWithTheContainer() {
     List<Mount> mounts = List.of(Mount.of(Mount.Type.VOLUME, "", "/cache", false));
     AssignedTask cached =
-        assign(Tasks.task(3, it -> Tasks.withFixedImage(it, "app:1").mounts(mounts)));
+        assign(
+            Tasks.task(
+                    3,
+                    it ->
+                        Tasks.withFixedImage(it, "app:1")
+                            .mounts(mounts)
+                            .data(Map.of("/cache", Durability.DISPOSABLE)))
+                .withSlotStorage(new AssignedTask.SlotStorage(List.of(), Map.of())));
     fillAnonymousVolume(cached);
 
     assertThat(node.state(cached)).contains("to the anonymous volume").doesNotContain("is kept");
@@ -142,7 +151,7 @@ class DiskEvictorTest {
   }
 
   @Test
-  void volumeThatOnlyTheImageDeclaresIsKeptWithItsContainer() throws RuntimeFailure {
+  void anonymousVolumeThatMayHaveKeptDataStaysWithItsContainer() throws RuntimeFailure {
     fillAnonymousVolume(writer);
 
     assertThat(node.state(writer)).contains("to the anonymous volume", "the volume is kept");

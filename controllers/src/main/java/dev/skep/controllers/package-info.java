@@ -97,6 +97,8 @@
  * <tr><td>Task.waitingOn</td><td>being evicted</td><td>SetWaitReason</td><td>Eviction</td></tr>
  * <tr><td>Task.waitingOn</td><td>assigned</td><td>SetWaitReason</td><td>RestartController</td></tr>
  * <tr><td>Volume</td><td>a running task uses it</td><td>Put</td><td>VolumeAdoptionController</td></tr>
+ * <tr><td>Volume</td><td>a node has created a slot volume</td><td>Put</td><td>SlotVolumeController</td></tr>
+ * <tr><td>Volume</td><td>its slot's task goes to another node</td><td>Put</td><td>SchedulerController</td></tr>
  * <tr><td>Volume</td><td>its host joined again</td><td>Put</td><td>VolumeTakeoverController</td></tr>
  * <tr><td>Volume</td><td>it fails over</td><td>Put</td><td>FailoverController</td></tr>
  * <tr><td>Volume.move</td><td>its node is drained</td><td>Put</td><td>SwitchoverController</td></tr>

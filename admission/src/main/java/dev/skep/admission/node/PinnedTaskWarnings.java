@@ -12,6 +12,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Switchovers;
@@ -97,7 +98,12 @@ public final class PinnedTaskWarnings {
                             adviseMove(
                                 state,
                                 node.meta().name(),
-                                state.volumes().filter(it -> node.id().equals(it.node())).toList(),
+                                state
+                                    .volumes()
+                                    .filter(it ->
+                                        node.id().equals(it.node())
+                                            && !SlotVolumes.isSlotVolume(it.name()))
+                                    .toList(),
                                 "to move them with their tasks")))))
         .map(message -> new AdmissionWarning(ChangeRisk.PINNED_TASKS, message, true));
   }

@@ -51,7 +51,8 @@ final class ContainerInspection {
               HealthChecks.hasExhaustedRetries(inspection) ? Health.UNHEALTHY : Health.NONE,
               exitCause(state),
               runDuration(state),
-              wasKilledForMemory(state));
+              wasKilledForMemory(state),
+              imageVolumes(inspection));
       default -> running(inspection);
     };
   }
@@ -76,7 +77,8 @@ final class ContainerInspection {
         imageVolumes(inspection));
   }
 
-  private static List<String> imageVolumes(InspectContainerResponse inspection) {
+  /** Returns the paths that the container's image declares with {@code VOLUME}, sorted. */
+  static List<String> imageVolumes(InspectContainerResponse inspection) {
     return Optional.ofNullable(inspection.getConfig()).map(ContainerConfig::getVolumes).stream()
         .flatMap(volumes -> volumes.keySet().stream())
         .sorted()

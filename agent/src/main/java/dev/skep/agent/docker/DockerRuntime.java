@@ -442,9 +442,9 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public ObservedContainer create(AssignedTask assigned, Map<String, Bytes> payloads)
       throws RuntimeFailure {
-    AssignedTask task = engineSettings().withDnsDefaults(assigned);
     previousIdentities.ensureRemoved();
-    validator.validate(task, host(), this::version);
+    AssignedTask task =
+        validator.validate(engineSettings().withDnsDefaults(assigned), host(), this::version);
     engineSettings().checkVolumes(task, host());
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     ContainerSpec filled =
@@ -591,6 +591,14 @@ public final class DockerRuntime implements ContainerRuntime {
       throw new RuntimeFailure.Unavailable("the engine is still removing container " + task.name());
     }
     return existing;
+  }
+
+  @Override
+  public void keepAnonymousVolumes(AssignedTask task) throws RuntimeFailure {
+    Optional<InspectContainerResponse> found = inspect(ContainerHandle.of(task));
+    if (found.isPresent()) {
+      new AnonymousVolumes(engine).keep(task, found.get());
+    }
   }
 
   @Override

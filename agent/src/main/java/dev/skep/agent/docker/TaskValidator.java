@@ -3,16 +3,20 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.github.dockerjava.api.command.InspectImageResponse;
+import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.Version;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.SlotMounts;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Validates a task before any resources are created, so that a rejected task needs no cleanup. */
 record TaskValidator(DockerEngine engine, LocalVolumes localVolumes, Id nodeId) {
@@ -25,9 +29,10 @@ record TaskValidator(DockerEngine engine, LocalVolumes localVolumes, Id nodeId) 
   /**
    * Checks a task against the node's engine, volumes and images.
    *
+   * @return the task with the mounts of its slot's volumes, which depend on its image
    * @throws RuntimeFailure.Rejected if the task cannot run on the node
    */
-  void validate(AssignedTask task, Node.Description node, VersionSource version)
+  AssignedTask validate(AssignedTask task, Node.Description node, VersionSource version)
       throws RuntimeFailure {
     ContainerSpec container = task.spec().container();
     List<ContainerSpec.Mount> volumes;
@@ -56,22 +61,29 @@ record TaskValidator(DockerEngine engine, LocalVolumes localVolumes, Id nodeId) 
         throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
       }
     }
-    checkImageVolumes(container);
+    return withSlotVolumes(task, task.placeholders(node).host().hostname());
   }
 
-  /** Rejects a task before it writes data to an anonymous volume instead of its named one. */
-  private void checkImageVolumes(ContainerSpec container) throws RuntimeFailure {
-    if (!UnmountedVolumes.keepsData(container)) {
-      return;
-    }
+  private AssignedTask withSlotVolumes(AssignedTask task, String host) throws RuntimeFailure {
+    // Without the image, the engine rejects the container with the message that users know.
+    Optional<ContainerConfig> image =
+        DockerImageStore.find(engine, task.spec().container().image())
+            .map(InspectImageResponse::getConfig);
+    Set<String> imageVolumes = image.map(it -> orEmpty(it.getVolumes()).keySet()).orElse(Set.of());
+    ServiceSpec spec = SlotMounts.specOf(task);
     Optional<String> problem =
-        DockerImageStore.find(engine, container.image())
-            .map(InspectImageResponse::getConfig)
-            .flatMap(image ->
-                UnmountedVolumes.findMisplacedData(
-                    container, orEmpty(image.getVolumes()).keySet(), orEmpty(image.getEnv())));
+        image.flatMap(config ->
+            UnmountedVolumes.findUnknownPath(spec, imageVolumes)
+                .or(() ->
+                    UnmountedVolumes.findMisplacedData(
+                        spec, imageVolumes, orEmpty(config.getEnv()))));
     if (problem.isPresent()) {
       throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
     }
+    List<ContainerSpec.Mount> mounts = SlotMounts.of(task, imageVolumes);
+    for (ContainerSpec.Mount mount : mounts) {
+      localVolumes.requireComplete(mount.source(), host);
+    }
+    return SlotMounts.apply(task, mounts);
   }
 }

@@ -382,4 +382,10 @@ public interface ContainerRuntime extends AutoCloseable {
     @Override
     void close();
   }
+
+  /**
+   * Gives the slot of an ended task the kept data that its container has in anonymous volumes. It
+   * has no effect if the container was created with the volumes of its slot.
+   */
+  default void keepAnonymousVolumes(AssignedTask task) throws RuntimeFailure {}
 }

@@ -7,6 +7,7 @@ import dev.skep.agent.task.ObservedContainer.Exited;
 import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Present;
 import dev.skep.agent.task.ObservedContainer.Running;
+import dev.skep.agent.task.SlotMounts;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.engine.PlaceholderContext;
@@ -183,7 +184,7 @@ public final class SimulatedRuntime implements ContainerRuntime {
 
   @Override
   public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads) {
-    createVolumes(task);
+    createVolumes(SlotMounts.apply(task, SlotMounts.of(task, List.of())));
     Container created = new Container(task, new Created(containerId(task), ""));
     return containers.computeIfAbsent(task.id(), ignored -> created).state();
   }

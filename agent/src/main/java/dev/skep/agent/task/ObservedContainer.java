@@ -31,7 +31,13 @@ public sealed interface ObservedContainer {
         "%s%s (limit: %s MiB)"
             .formatted(unexplained ? "killed, possibly " : "", OUT_OF_MEMORY, bytes >> 20);
     return new Exited(
-        exited.container(), exited.exitCode(), exited.health(), cause, exited.runDuration(), true);
+        exited.container(),
+        exited.exitCode(),
+        exited.health(),
+        cause,
+        exited.runDuration(),
+        true,
+        exited.imageVolumes());
   }
 
   /** The container does not exist. */
@@ -112,6 +118,7 @@ public sealed interface ObservedContainer {
    * @param runDuration how long it ran according to the host's clock, or null if unknown
    * @param outOfMemory whether the kernel killed it for lack of memory; after {@link
    *     #withMemoryLimit}, also whether that is probable
+   * @param imageVolumes the paths that its image declares with {@code VOLUME}, sorted
    */
   record Exited(
       String container,
@@ -119,8 +126,13 @@ public sealed interface ObservedContainer {
       Health health,
       String cause,
       @Nullable Duration runDuration,
-      boolean outOfMemory)
+      boolean outOfMemory,
+      List<String> imageVolumes)
       implements Present {
+    public Exited {
+      imageVolumes = List.copyOf(imageVolumes);
+    }
+
     /** Creates a container that did not run out of memory. */
     public Exited(
         String container,
@@ -128,12 +140,12 @@ public sealed interface ObservedContainer {
         Health health,
         String cause,
         @Nullable Duration runDuration) {
-      this(container, exitCode, health, cause, runDuration, false);
+      this(container, exitCode, health, cause, runDuration, false, List.of());
     }
 
     /** Returns a copy with the given health. */
     public Exited withHealth(Health result) {
-      return new Exited(container, exitCode, result, cause, runDuration, outOfMemory);
+      return new Exited(container, exitCode, result, cause, runDuration, outOfMemory, imageVolumes);
     }
   }
 

@@ -433,7 +433,11 @@ public final class TaskStateMachine {
               ContainerId.of(running.container()), running.pid(), 0, null, running.imageVolumes());
       case Exited exited ->
           new ContainerStatus(
-              ContainerId.of(exited.container()), 0, exited.exitCode(), exited.runDuration());
+              ContainerId.of(exited.container()),
+              0,
+              exited.exitCode(),
+              exited.runDuration(),
+              exited.imageVolumes());
     };
   }
 

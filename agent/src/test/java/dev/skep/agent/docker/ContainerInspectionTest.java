@@ -124,7 +124,8 @@ class ContainerInspectionTest {
   void reportsOutOfMemoryKill() {
     assertThat(observed("{'Status':'exited','ExitCode':137,'OOMKilled':true}"))
         .isEqualTo(
-            new ObservedContainer.Exited("c1", 137, Health.NONE, "out of memory", null, true));
+            new ObservedContainer.Exited(
+                "c1", 137, Health.NONE, "out of memory", null, true, List.of()));
   }
 
   @Test

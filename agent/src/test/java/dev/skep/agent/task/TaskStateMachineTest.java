@@ -126,7 +126,8 @@ class TaskStateMachineTest {
         of(
             "the error includes the engine's reason",
             at(TaskState.RUNNING)
-                .observed(new Exited("c1", 137, Health.NONE, "out of memory", null, true)),
+                .observed(
+                    new Exited("c1", 137, Health.NONE, "out of memory", null, true, List.of())),
             "report failed 'started': task: non-zero exit (137): out of memory"),
         of(
             "an unhealthy container is stopped",
@@ -253,7 +254,8 @@ class TaskStateMachineTest {
         of(
             "an OOM kill during shutdown is reported",
             at(TaskState.RUNNING)
-                .observed(new Exited("c1", 137, Health.NONE, "out of memory", null, true))
+                .observed(
+                    new Exited("c1", 137, Health.NONE, "out of memory", null, true, List.of()))
                 .goal(TaskGoal.STOP)
                 .signaled(NOW),
             "report shutdown 'shutdown': task: non-zero exit (137): out of memory"),

@@ -140,6 +140,19 @@ public enum ReasonCode {
       "volume, node",
       "waiting for volume {volume} on node {node}, which is rebooting or was shut down; wait for "
           + "the node, and the task starts again with its data"),
+  SLOT_VOLUME_NODE_SHUT_DOWN(
+      Category.VOLUME_UNAVAILABLE,
+      "The node that has the task's anonymous volume has announced a shutdown or a reboot.",
+      "volume, node",
+      "waiting for volume {volume} on node {node}, which is rebooting or was shut down; if the node"
+          + " is not back within 5 minutes, the task starts on another one without that data"),
+  SLOT_VOLUME_MOVE_FAILED(
+      Category.VOLUME_UNAVAILABLE,
+      "The task's anonymous volume could not follow it to another node. skep tries again.",
+      "volume, node",
+      "waiting for volume {volume}, which could not be moved from node {node}: {causes}; fix the"
+          + " cause, let the task run on that node again, or run 'skep volume release --force"
+          + " {volume}' to continue without its data"),
   VOLUME_NODE_UNSUITABLE(
       Category.VOLUME_UNAVAILABLE,
       "The node that has the task's volume cannot run the task. `target` is a node to which the "

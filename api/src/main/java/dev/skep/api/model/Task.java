@@ -417,8 +417,8 @@ public record Task(
    * @param runDuration how long the container ran according to its host's clock, or null if it has
    *     not exited or the duration is unknown. Commit times cannot provide this value because
    *     reports may arrive late.
-   * @param imageVolumes the paths that the image declares with {@code VOLUME}, while the container
-   *     is running; at most {@link #MAX_IMAGE_VOLUMES}
+   * @param imageVolumes the paths that the image declares with {@code VOLUME}, once the container
+   *     has started; at most {@link #MAX_IMAGE_VOLUMES}
    * @param oomKills how often the kernel has killed a process in the container for lack of memory
    */
   public record ContainerStatus(

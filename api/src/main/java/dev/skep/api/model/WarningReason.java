@@ -49,6 +49,7 @@ public enum WarningReason {
   UNENCRYPTED_NETWORK,
   UNMOUNTED_VOLUME,
   VOLUME_FAILED_OVER,
+  VOLUME_LEFT_BEHIND,
   VOLUME_NOT_BACKED_UP;
 
   /** Returns the name that the API shows, such as {@code VolumeNotBackedUp}. */

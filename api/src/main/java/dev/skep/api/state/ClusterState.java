@@ -576,6 +576,11 @@ public final class ClusterState {
     return resolveAll(Kind.VOLUME, indexes.standbys().get(Kind.VOLUME), Volume.class);
   }
 
+  /** Returns the slot volumes with the given {@link dev.skep.api.value.SlotVolumeName#owner}. */
+  public Stream<Volume> slotVolumes(String owner) {
+    return resolveAll(Kind.VOLUME, indexes.slotVolumes().get(owner), Volume.class);
+  }
+
   /** Returns the cluster's settings, or the defaults if the cluster has not been initialized. */
   public Cluster.Spec settings() {
     return cluster().map(Cluster::spec).orElseGet(Cluster.Spec::defaults);

@@ -63,6 +63,9 @@ public final class FeatureLevel {
   /** The level from which a node reports which stack created each volume. */
   public static final int VOLUME_STACKS = 3;
 
+  /** The level of the nodes that create slot volumes. The cluster can have a lower one. */
+  public static final int SLOT_VOLUMES = 3;
+
   private static final int SUPPORTED = 3;
 
   private FeatureLevel() {}

@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.engine.VolumeOptions;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Durability;
 import dev.skep.api.model.ServiceSpec;
@@ -46,15 +47,23 @@ public record TaskData(List<DataMount> mounts) {
 
   /** Returns the data of a spec's tasks, including what the service's nodes have reported. */
   public static TaskData of(ClusterState state, Id service, ServiceSpec spec) {
+    return ofTasks(spec, state.tasksOfService(service)).withFindings(state, service, spec);
+  }
+
+  /**
+   * Returns the data of a spec's tasks, with the image volumes that the given tasks have reported.
+   * Ended tasks count only if none is running, because they may have had another image.
+   */
+  public static TaskData ofTasks(ServiceSpec spec, Stream<Task> tasks) {
+    List<Task.ContainerStatus> containers =
+        tasks.flatMap(task -> Stream.ofNullable(task.status().container())).toList();
+    boolean anyRunning = containers.stream().anyMatch(it -> it.pid() > 0);
     return of(
-            spec,
-            state
-                .tasksOfService(service)
-                .flatMap(task -> Stream.ofNullable(task.status().container()))
-                .map(Task.ContainerStatus::imageVolumes)
-                .flatMap(List::stream)
-                .toList())
-        .withFindings(state, service, spec);
+        spec,
+        containers.stream()
+            .filter(it -> it.pid() > 0 || !anyRunning)
+            .flatMap(it -> it.imageVolumes().stream())
+            .toList());
   }
 
   /** Returns the kept bind mounts of a spec, according to what the nodes have found. */
@@ -89,13 +98,30 @@ public record TaskData(List<DataMount> mounts) {
     declared.forEach(mount -> describe(spec, mount).ifPresent(mounts::add));
     imageVolumes.stream()
         .map(Strings::normalizePath)
-        .filter(path ->
-            declared.stream().noneMatch(it -> Strings.normalizePath(it.target()).equals(path)))
         .distinct()
+        .filter(path -> mountedPaths(spec.task().container()).noneMatch(path::equals))
         .sorted()
         .forEach(path ->
             describe(spec, Mount.of(Mount.Type.VOLUME, "", path, false)).ifPresent(mounts::add));
     return new TaskData(mounts);
+  }
+
+  /** Returns the normalized targets of a container's mounts, secrets and configs. */
+  public static Stream<String> mountedPaths(ContainerSpec container) {
+    return Stream.concat(
+            container.mounts().stream().map(Mount::target),
+            Stream.concat(container.secrets().stream(), container.configs().stream())
+                .filter(file -> file.fillsVolume().isEmpty())
+                .map(ContainerSpec.FileReference::target)
+                .filter(target -> target.startsWith("/")))
+        .map(Strings::normalizePath);
+  }
+
+  /** Returns the normalized paths that a spec mounts, or whose durability it declares. */
+  static Stream<String> mentionedPaths(ServiceSpec spec) {
+    ContainerSpec container = spec.task().container();
+    return Stream.of(mountedPaths(container), container.data().keySet().stream(), unpinned(spec))
+        .flatMap(paths -> paths);
   }
 
   /** Returns whether the tasks have any kept data. */
@@ -158,10 +184,13 @@ public record TaskData(List<DataMount> mounts) {
   }
 
   private static boolean isUnpinned(ServiceSpec spec, Mount mount) {
+    return unpinned(spec).anyMatch(Strings.normalizePath(mount.target())::equals);
+  }
+
+  private static Stream<String> unpinned(ServiceSpec spec) {
     return Arrays.stream(spec.labels().getOrDefault(UNPINNED_LABEL, "").split(","))
         .map(String::strip)
         .filter(target -> !target.isEmpty())
-        .map(Strings::normalizePath)
-        .anyMatch(Strings.normalizePath(mount.target())::equals);
+        .map(Strings::normalizePath);
   }
 }

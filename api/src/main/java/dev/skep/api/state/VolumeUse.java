@@ -108,7 +108,10 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     return state
         .tasksOnNode(node)
         .filter(task -> !task.state().isTerminal())
-        .filter(task -> of(state, task).stream().anyMatch(use -> use.name.equals(name)))
+        .filter(task ->
+            of(state, task).stream().anyMatch(use -> use.name.equals(name))
+                || (SlotVolumes.isSlotVolume(name)
+                    && SlotVolumes.mountedBy(state, task).contains(name)))
         .toList();
   }
 

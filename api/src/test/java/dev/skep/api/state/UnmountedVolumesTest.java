@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
 import java.util.List;
 import java.util.Map;
@@ -17,22 +18,27 @@ class UnmountedVolumesTest {
     return Mount.of(Mount.Type.VOLUME, "data", target, false);
   }
 
+  private static ServiceSpec spec(ContainerSpec container) {
+    ServiceSpec spec = Samples.spec("db", 1);
+    return spec.withTask(spec.task().withContainer(container));
+  }
+
   private static Optional<String> check(List<String> imageVolumes, Mount... mounts) {
     ContainerSpec container = ContainerSpec.of("db").mounts(List.of(mounts)).build();
-    return UnmountedVolumes.findMisplacedData(container, imageVolumes, List.of());
+    return UnmountedVolumes.findMisplacedData(spec(container), imageVolumes, List.of());
   }
 
   private static Optional<String> checkPostgres18(String target, String... env) {
     ContainerSpec container =
         ContainerSpec.of("db").mounts(List.of(named(target))).env(List.of(env)).build();
     return UnmountedVolumes.findMisplacedData(
-        container, List.of(POSTGRES), List.of("PGDATA=" + POSTGRES + "/18/docker"));
+        spec(container), List.of(POSTGRES), List.of("PGDATA=" + POSTGRES + "/18/docker"));
   }
 
   @Test
   void rejectsAnImageVolumeBelowANamedVolume() {
     assertThat(check(List.of("/srv/db/data/"), named("/srv/db/")).orElseThrow())
-        .contains("volume data at /srv/db,", "at exactly /srv/db/data ", "subpath data)");
+        .contains("volume data at /srv/db;", "at exactly /srv/db/data ", "subpath data)");
   }
 
   @Test

@@ -92,7 +92,9 @@ public final class BudgetForecast {
     List<Volume> volumes = VolumeUse.bindings(state, task);
     if (volumes.isEmpty()) {
       Service service = state.service(task.service()).orElseThrow();
-      return EffectivePolicy.of(state.spec(service.id()).orElseThrow(), service.update()).order()
+      return EffectivePolicy.of(
+                      state.spec(service.id()).orElseThrow(), service.update(), Stream.of(task))
+                  .order()
               == ServiceSpec.UpdatePolicy.Order.START_FIRST
           ? List.of()
           : List.of(task);

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +39,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param assignments the assignments, in the order in which they were decided
  * @param unschedulable the tasks that no node can run, with the reasons
+ * @param volumes the slot volumes that begin to move or are released
+ * @param nextDecisionAt the time at which a wait for a slot volume ends by itself, if one does
  * @param complete whether all unassigned tasks were processed; false if the limit was reached
  */
 public record Placement(
-    List<Assignment> assignments, List<Unschedulable> unschedulable, boolean complete) {
+    List<Assignment> assignments,
+    List<Unschedulable> unschedulable,
+    List<Volume> volumes,
+    Optional<Instant> nextDecisionAt,
+    boolean complete) {
   /** Time window in which task failures count against a node. The value is the same as in Swarm. */
   static final Duration FAILURE_WINDOW = Duration.ofMinutes(5);
 
@@ -112,6 +119,8 @@ public record Placement(
     private final PlacementModel model;
     private final List<Assignment> assignments = new ArrayList<>();
     private final List<Unschedulable> unschedulable = new ArrayList<>();
+    private final List<Volume> slotVolumes = new ArrayList<>();
+    private final List<Instant> deadlines = new ArrayList<>();
 
     /** The nodes that a joint placement has chosen, by task ID. */
     private final Map<Id, CandidateNode> planned = new HashMap<>();
@@ -129,17 +138,26 @@ public record Placement(
     Placement place() {
       List<Id> services = pendingServices();
       if (services.isEmpty()) {
-        return new Placement(List.of(), List.of(), true);
+        return result(true);
       }
       JointPlacement joint = new JointPlacement(model, volumes, hostPaths);
       for (Id service : joint.targetsFirst(services)) {
         if (assignments.size() >= limit || (joint.isExhausted() && !assignments.isEmpty())) {
-          return new Placement(assignments, unschedulable, false);
+          return result(false);
         }
         joint.plan(service).forEach(this::placeAsPlanned);
         placeService(service);
       }
-      return new Placement(assignments, unschedulable, assignments.size() < limit);
+      return result(assignments.size() < limit);
+    }
+
+    private Placement result(boolean complete) {
+      return new Placement(
+          assignments,
+          unschedulable,
+          slotVolumes,
+          deadlines.stream().min(Instant::compareTo),
+          complete);
     }
 
     /**
@@ -314,6 +332,7 @@ public record Placement(
       if (PreviousNode.isPreferredBy(spec)) {
         tasks = placeWithData(tasks, requirements);
       }
+      tasks = tasks.stream().filter(task -> !placeWithSlotVolumes(task, requirements)).toList();
       if (tasks.isEmpty()) {
         return;
       }
@@ -523,17 +542,50 @@ public record Placement(
 
     private Optional<CandidateNode> previousNode(Task task, TaskRequirements requirements) {
       return PreviousNode.of(task.service(), task.slotKey(), state)
+          .filter(_ -> new SlotVolumeHandover(state, now, task).home().isEmpty())
           .flatMap(model::findCandidate)
           .filter(node -> node.countedFailures() == 0)
           .filter(node -> node.firstFailedFilter(requirements) == null);
     }
 
+    /** Schedules a task where its slot's volumes are, and returns whether that node suits it. */
+    private boolean placeWithSlotVolumes(Task task, TaskRequirements requirements) {
+      Optional<CandidateNode> home =
+          new SlotVolumeHandover(state, now, task)
+              .home()
+              .flatMap(model::findCandidate)
+              .filter(node ->
+                  assignments.size() < limit && node.firstFailedFilter(requirements) == null);
+      home.ifPresent(node -> assign(task, node, List.of(), requirements));
+      return home.isPresent();
+    }
+
+    /** Assigns a task to a node, or holds it until the volumes of its slot are available there. */
     private void assign(
         Task task, CandidateNode node, List<String> names, TaskRequirements requirements) {
-      model.assign(SlotRequest.of(state, task, requirements.spec()), node, requirements);
-      volumes.recordAssignment(task, node.node(), names);
-      hostPaths.recordAssignment(task, node.node());
-      assignments.add(new Assignment(task, node.node(), names));
+      SlotVolumeHandover.Outcome handover =
+          new SlotVolumeHandover(state, now, task).to(node.node());
+      slotVolumes.addAll(handover.changed());
+      SlotVolumeHandover.@Nullable Wait wait = handover.pending();
+      // The tasks whose volumes are on their way must not all choose the same node.
+      if (wait == null || wait.reason().is(ReasonCode.VOLUME_MOVING)) {
+        model.assign(SlotRequest.of(state, task, requirements.spec()), node, requirements);
+      }
+      if (wait == null) {
+        volumes.recordAssignment(task, node.node(), names);
+        hostPaths.recordAssignment(task, node.node());
+        assignments.add(
+            new Assignment(
+                task,
+                node.node(),
+                Stream.concat(names.stream(), handover.bound().stream()).toList()));
+      } else {
+        boolean routine =
+            wait.reason().is(ReasonCode.VOLUME_IN_USE)
+                || wait.reason().is(ReasonCode.VOLUME_MOVING);
+        hold(task, wait.reason(), routine ? Obstacle.VOLUME_IN_USE : Obstacle.VOLUME_UNAVAILABLE);
+        Optional.ofNullable(wait.until()).ifPresent(deadlines::add);
+      }
     }
 
     private void hold(Task task, Reason reason, Obstacle obstacle) {

@@ -59,8 +59,7 @@ record Rollout(
     return new Rollout(
         service,
         status,
-        EffectivePolicy.forHostPaths(
-            EffectivePolicy.of(service.spec(), status), state, service.service().id()),
+        EffectivePolicy.of(state, service.service().id(), service.spec(), status),
         slots,
         unavailable);
   }

@@ -33,6 +33,7 @@ import dev.skep.controllers.task.FailoverController;
 import dev.skep.controllers.task.RebalanceController;
 import dev.skep.controllers.task.RestartController;
 import dev.skep.controllers.task.SchedulerController;
+import dev.skep.controllers.task.SlotVolumeController;
 import dev.skep.controllers.task.StartDeadlineController;
 import dev.skep.controllers.task.VolumeAdoptionController;
 import dev.skep.controllers.task.VolumeTakeoverController;
@@ -72,6 +73,7 @@ public final class StandardControllers {
         new StartDeadlineController(timeouts),
         new RebalanceController(timeouts),
         new VolumeAdoptionController(),
+        new SlotVolumeController(),
         new VolumeTakeoverController(),
         new FailoverController(),
         new StandbyHealthController(),

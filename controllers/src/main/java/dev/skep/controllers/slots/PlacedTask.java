@@ -16,6 +16,7 @@ import dev.skep.api.volume.Switchovers;
 import dev.skep.controllers.placement.AddressHandover;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,11 +61,7 @@ public record PlacedTask(
             ? HostPathPins.find(state, task).filter(pin -> pin.node().equals(task.node()))
             : Optional.empty();
     // The replacement of a pinned task cannot start on another node.
-    boolean outlastsDrain =
-        runsOnDrainedNode
-            && volume.isEmpty()
-            && hostPath.isEmpty()
-            && startsFirst(task.service(), state);
+    boolean outlastsDrain = runsOnDrainedNode && volume.isEmpty() && hostPath.isEmpty() && startsFirst(task, state);
     boolean finishesFirst =
         task.shouldRun()
             && task.desired() != TaskState.READY
@@ -105,12 +102,14 @@ public record PlacedTask(
             .orElse(Duration.ZERO);
   }
 
-  private static boolean startsFirst(Id service, ClusterState state) {
+  private static boolean startsFirst(Task task, ClusterState state) {
+    Id service = task.service();
     @Nullable UpdateStatus update = state.service(service).map(Service::update).orElse(null);
     return state
         .spec(service)
         .filter(spec -> spec.replicas().isPresent())
-        .filter(spec -> EffectivePolicy.of(spec, update).order() == Order.START_FIRST)
+        .filter(
+            spec -> EffectivePolicy.of(spec, update, Stream.of(task)).order() == Order.START_FIRST)
         .isPresent();
   }
 

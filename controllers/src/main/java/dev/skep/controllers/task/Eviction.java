@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The eviction of one task from its node.
@@ -109,7 +110,9 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
     return evicted.task().slotNode() == null
         && evicted.hostPath().isEmpty()
         && evicted.volume().isEmpty()
-        && EffectivePolicy.of(slot.spec(), slot.service().update()).order() == Order.START_FIRST
+        && EffectivePolicy.of(slot.spec(), slot.service().update(), Stream.of(evicted.task()))
+                .order()
+            == Order.START_FIRST
         && evicted.task().state() == TaskState.RUNNING;
   }
 

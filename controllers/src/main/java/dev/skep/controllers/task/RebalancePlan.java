@@ -1,7 +1,6 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -10,7 +9,8 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.UnmountedVolumes;
+import dev.skep.api.state.DataMount;
+import dev.skep.api.state.TaskData;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -71,19 +71,16 @@ public record RebalancePlan(List<Move> moves, List<String> skipped) {
     }
     return findAnonymousVolume(state, service, spec)
         .map(
-            "a move would lose the data in the anonymous volume %s; if it is disposable, mount a tmpfs there"
+            "a move would stop the task to copy the anonymous volume %s; if it is disposable, declare that in x-skep.data"
                 ::formatted);
   }
 
-  /** Returns the path of an anonymous volume that the service or its image declares. */
+  /** Returns the path of a kept anonymous volume that the service or its image declares. */
   private static Optional<String> findAnonymousVolume(
       ClusterState state, Service service, ServiceSpec spec) {
-    return spec.task().container().mounts().stream()
-        .filter(mount -> mount.type() == Mount.Type.VOLUME && mount.source().isEmpty())
-        .filter(mount -> !mount.readOnly())
-        .map(Mount::target)
-        .findFirst()
-        .or(() -> UnmountedVolumes.of(state, service.id(), spec).stream().findFirst());
+    return TaskData.of(state, service.id(), spec).kept(DataMount.Storage.ANONYMOUS_VOLUME).stream()
+        .map(DataMount::target)
+        .findFirst();
   }
 
   private static boolean hasOutdatedTask(ClusterState state, Service service, ServiceSpec spec) {

@@ -115,6 +115,7 @@ public final class SchedulerController
   public Plan plan(ClusterState state, Instant now) {
     Placement placement = Placement.of(state, now, MAX_ASSIGNMENTS);
     List<Mutation> mutations = new ArrayList<>();
+    placement.volumes().stream().flatMap(SlotVolumeController::store).forEach(mutations::add);
     for (Assignment assignment : placement.assignments()) {
       mutations.add(
           new Mutation.AssignTask(
@@ -129,17 +130,27 @@ public final class SchedulerController
         addWaitReasons(state, placement.unschedulable(), waitReasons, mutations);
     boolean complete = placement.complete() && allReasonsAdded;
     return new Plan(
-        unchangedNodes(placement.assignments()),
+        Stream.concat(
+                unchangedNodes(placement.assignments()).stream(),
+                placement.volumes().stream().map(SlotVolumeController::unchanged))
+            .toList(),
         mutations,
         complete ? nextTimeout(placement) : Optional.of(now),
         waitReasons);
   }
 
   private static Optional<Instant> nextTimeout(Placement placement) {
-    return placement.unschedulable().stream()
-        .filter(group -> group.obstacle() == Obstacle.NODE_IN_USE)
-        .map(group ->
-            group.tasks().getFirst().meta().createdAt().plus(Placement.PREDECESSOR_TIMEOUT))
+    return Stream.concat(
+            placement.nextDecisionAt().stream(),
+            placement.unschedulable().stream()
+                .filter(group -> group.obstacle() == Obstacle.NODE_IN_USE)
+                .map(group ->
+                    group
+                        .tasks()
+                        .getFirst()
+                        .meta()
+                        .createdAt()
+                        .plus(Placement.PREDECESSOR_TIMEOUT)))
         .min(Instant::compareTo);
   }
 

@@ -152,7 +152,11 @@ public record SlotView(
             ? SingletonFence.forService(service.id(), state, observations)
             : SingletonFence.none(),
         spec(state, service.revision())
-            .filter(spec -> EffectivePolicy.of(spec, service.update()).order() == Order.START_FIRST)
+            .filter(spec ->
+                EffectivePolicy.of(
+                            spec, service.update(), state.tasksInSlot(service.id(), slot.key()))
+                        .order()
+                    == Order.START_FIRST)
             .isPresent(),
         newestDesired.flatMap(placed -> state.waitReason(placed.task().id())),
         newestDesired.filter(PlacedTask::waitsForVolumeNode).map(placed -> nodeDown(state, placed)),

@@ -11,6 +11,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Kind;
@@ -111,7 +112,8 @@ public final class VolumeAssignments {
             .flatMap(ScheduledBackup::activeRestores)
             .filter(restore -> restore.node().equals(node.id()))
             .flatMap(restore -> Stream.of(restore.volume(), restore.stagingVolume()));
-    Stream.of(restoring, abandonedCopies(), DivergedCopies.protectedNames(state, node))
+    Stream<String> ofSlots = SlotVolumes.originalsOn(state, node).map(it -> it.name().toString());
+    Stream.of(restoring, ofSlots, abandonedCopies(), DivergedCopies.protectedNames(state, node))
         .flatMap(names -> names)
         .forEach(name ->
             assigned.merge(name, unbound(name, true, null), (known, _) -> known.withProtect(true)));

@@ -8,6 +8,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.volume.Switchovers;
@@ -38,11 +39,15 @@ record VolumeGroup(List<Volume> volumes, List<User> users) {
    */
   record User(Id service, SlotKey slot, ServiceSpec spec, List<String> volumes, boolean active) {}
 
-  /** Returns the groups of all volumes that are bound to a node, sorted by their first name. */
+  /** Returns the groups of the pinned volumes on a node, sorted by their first name. */
   static List<VolumeGroup> on(ClusterState state, Node node) {
     Comparator<Volume> byName = Comparator.comparing(Volume::name);
     List<Volume> bound =
-        state.volumes().filter(it -> node.id().equals(it.node())).sorted(byName).toList();
+        state
+            .volumes()
+            .filter(it -> node.id().equals(it.node()) && !SlotVolumes.isSlotVolume(it.name()))
+            .sorted(byName)
+            .toList();
     List<User> users =
         state
             .activeServices()

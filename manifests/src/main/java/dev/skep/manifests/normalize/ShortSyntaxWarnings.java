@@ -8,26 +8,12 @@ import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.PortSpec;
 
 /**
- * Warns about mounts and ports in short syntax that are less safe in a stack than in Docker
- * Compose. The long syntax states the intent, so it produces no warning.
+ * Warns about ports in short syntax that are less safe in a stack than in Docker Compose. The long
+ * syntax states the intent, so it produces no warning.
  */
 record ShortSyntaxWarnings(Problems problems) {
   void check(Mapping service) {
-    // The runs of a job are not expected to share anything.
-    if (service.get("triggers").isEmpty()) {
-      service.at("volumes").items().forEach(this::checkMount);
-    }
     service.at("ports").items().forEach(this::checkPort);
-  }
-
-  private void checkMount(Tree mount) {
-    if (mount instanceof Scalar path && path.text().startsWith("/") && !path.text().contains(":")) {
-      problems.warningOnce(
-          path.position(),
-          ("the data in the anonymous volume %1$s is lost at each restart and update; use a named"
-                  + " volume, or write '{type: volume, target: %1$s}' if the data is disposable")
-              .formatted(path.text()));
-    }
   }
 
   private void checkPort(Tree port) {

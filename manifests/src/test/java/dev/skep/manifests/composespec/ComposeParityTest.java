@@ -201,7 +201,7 @@ class ComposeParityTest {
       quoteCharacter = '`',
       textBlock =
           """
-          volumes: [/data]                             | /data is lost at each restart
+          volumes: [/data]                             |
           volumes: [{type: volume, target: /data}]     |
           ports: ["8000-8002:80"]                      | all 3 ports of this range
           ports: ["8000-8002:80-82"]                   |

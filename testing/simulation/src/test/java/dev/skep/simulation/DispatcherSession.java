@@ -186,22 +186,23 @@ final class DispatcherSession {
         .map(revision -> {
           ServiceSpec spec = revision.spec();
           return new AssignedTask(
-              task.id(),
-              task.service(),
-              spec.name(),
-              spec.labels(),
-              task.slot(),
-              node,
-              desired(task),
-              OwnedVolumes.labeled(state, spec),
-              spec.endpoint().ports().stream()
-                  .filter(port -> port.mode() == PublishMode.HOST)
-                  .toList(),
-              List.of(),
-              List.of(),
-              OneTimeWork.isPerformedBy(state, task.service()),
-              VolumeUse.isPinned(state, task),
-              task.state() == TaskState.RUNNING);
+                  task.id(),
+                  task.service(),
+                  spec.name(),
+                  spec.labels(),
+                  task.slot(),
+                  node,
+                  desired(task),
+                  OwnedVolumes.labeled(state, spec),
+                  spec.endpoint().ports().stream()
+                      .filter(port -> port.mode() == PublishMode.HOST)
+                      .toList(),
+                  List.of(),
+                  List.of(),
+                  OneTimeWork.isPerformedBy(state, task.service()),
+                  VolumeUse.isPinned(state, task),
+                  task.state() == TaskState.RUNNING)
+              .withSlotStorage(AssignedTask.SlotStorage.of(state, task, spec));
         });
   }
 

@@ -19,6 +19,7 @@ import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.StateTables;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SlotVolumeName;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Map;
 import java.util.Optional;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *     have a standby or whose switchover has been given up, by kind
  * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot
  *     is listed under its {@link #slotKey}.
+ * @param slotVolumes the IDs of the slot volumes, by {@link SlotVolumeName#owner}
  * @param affinities the IDs of the active services, by the names in their {@code with} and {@code
  *     apart} entries
  * @param placements the IDs of the active services that set {@code x-skep.placement}, by stack name
@@ -60,6 +62,7 @@ public record Indexes(
     RouteIndex routes,
     IdMultimap<Kind> standbys,
     IdMultimap<String> mounts,
+    IdMultimap<String> slotVolumes,
     IdMultimap<String> affinities,
     IdMultimap<String> placements,
     IdMultimap<String> rollbacks,
@@ -78,6 +81,7 @@ public record Indexes(
           IdMultimap.empty(),
           IdMultimap.empty(),
           RouteIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -138,7 +142,8 @@ public record Indexes(
       case Node node -> base.withAllocations(allocations.withNode(node));
       case Volume volume ->
           base.withAllocations(allocations.withVolume(volume))
-              .withStandbys(standbys.withAll(standbyKind(volume), volume.id()));
+              .withStandbys(standbys.withAll(standbyKind(volume), volume.id()))
+              .withSlotVolumes(slotVolumes.withAll(slotOf(volume), volume.id()));
       case ServiceRevision revision ->
           base.withRevisions(revisions.with(revision.service(), revision.id()))
               .withDependents(dependents.withAll(dependencies(revision), revision.id()));
@@ -178,7 +183,8 @@ public record Indexes(
       case Node node -> base.withAllocations(allocations.withoutNode(node));
       case Volume volume ->
           base.withAllocations(allocations.withoutVolume(volume))
-              .withStandbys(standbys.withoutAll(standbyKind(volume), volume.id()));
+              .withStandbys(standbys.withoutAll(standbyKind(volume), volume.id()))
+              .withSlotVolumes(slotVolumes.withoutAll(slotOf(volume), volume.id()));
       case ServiceRevision revision ->
           base.withRevisions(revisions.without(revision.service(), revision.id()))
               .withDependents(dependents.withoutAll(dependencies(revision), revision.id()));
@@ -229,6 +235,7 @@ public record Indexes(
         routes,
         standbys,
         mounts,
+        slotVolumes,
         affinities,
         placements,
         rollbacks,
@@ -251,6 +258,10 @@ public record Indexes(
         .filter(_ -> !service.isRemoving())
         .map(TaskSpec.Affinity::service)
         .distinct();
+  }
+
+  private static Stream<String> slotOf(Volume volume) {
+    return SlotVolumeName.parse(volume.name()).map(SlotVolumeName::owner).stream();
   }
 
   private static Stream<String> placementKey(Service service, ServiceSpec spec) {

@@ -8,17 +8,23 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.HostPathFindings;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Strings;
 import dev.skep.api.value.TaskState;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A task assignment, with everything that a node needs to run the task.
@@ -46,6 +52,7 @@ import java.util.stream.Stream;
  *     or is empty if an administrator wrote it
  * @param nodeName the node's hostname for templates, or empty if the leader runs skep 0.1
  * @param namedResources the names of the task's generic resources, by kind
+ * @param slotStorage the volumes of the task's slot, or null if its anonymous volumes end with it
  */
 @Withers
 public record AssignedTask(
@@ -66,7 +73,8 @@ public record AssignedTask(
     long logLimitBytes,
     String stackGroup,
     String nodeName,
-    Map<String, List<String>> namedResources)
+    Map<String, List<String>> namedResources,
+    @Nullable SlotStorage slotStorage)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
@@ -112,7 +120,36 @@ public record AssignedTask(
         0,
         "",
         "",
-        Map.of());
+        Map.of(),
+        null);
+  }
+
+  /**
+   * The {@linkplain dev.skep.api.state.SlotVolumes volumes of a slot}.
+   *
+   * @param volumes the names of the existing volumes
+   * @param labels the labels of the volumes that the task creates
+   */
+  public record SlotStorage(List<String> volumes, Map<String, String> labels) {
+    /** The label with which a prune treats an unused volume as an anonymous one. */
+    private static final String ANONYMOUS_LABEL = "com.docker.volume.anonymous";
+
+    public SlotStorage {
+      volumes = Immutable.list(volumes);
+      labels = Immutable.map(labels);
+    }
+
+    /** Returns the storage of an assigned task, or null if it has none. */
+    public static @Nullable SlotStorage of(ClusterState state, Task task, ServiceSpec spec) {
+      Map<String, String> labels = new HashMap<>(Map.of(ANONYMOUS_LABEL, ""));
+      state
+          .stackByName(Stack.nameIn(spec.labels()))
+          .map(Stack::expiry)
+          .ifPresent(expiry -> labels.put(Volume.OWNER_LABEL, expiry.owner().toString()));
+      return SlotVolumes.applyTo(state, task.service())
+          ? new SlotStorage(SlotVolumes.mountedBy(state, task), labels)
+          : null;
+    }
   }
 
   /**

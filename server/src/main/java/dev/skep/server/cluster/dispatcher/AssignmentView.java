@@ -93,7 +93,8 @@ final class AssignmentView {
               state.settings().effectiveLogLimitBytes(),
               stackGroup(revision),
               state.node(node).map(it -> it.description().hostname()).orElse(""),
-              task.namedResources());
+              task.namedResources(),
+              AssignedTask.SlotStorage.of(state, task, revision.spec()));
         });
   }
 
@@ -227,7 +228,8 @@ final class AssignmentView {
         0,
         stackGroup(state.serviceRevision(service.revision()).orElseThrow()),
         state.node(node).map(it -> it.description().hostname()).orElse(""),
-        Map.of());
+        Map.of(),
+        null);
   }
 
   /** Returns the registry logins to try for pulling the image of a service's task. */

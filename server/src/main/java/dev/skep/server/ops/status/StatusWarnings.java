@@ -13,6 +13,7 @@ import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.QuotaUsage;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.Usage.Measure;
@@ -98,6 +99,7 @@ final class StatusWarnings {
             divergedCopies(state),
             replacedVolumes(state),
             abandonedCopies(state),
+            SlotVolumeWarnings.of(state),
             ChecklistWarnings.ofServices(health))
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
@@ -308,6 +310,7 @@ final class StatusWarnings {
   private static Stream<Warning> abandonedCopies(ClusterState state) {
     return state
         .volumes()
+        .filter(volume -> !SlotVolumes.isSlotVolume(volume.name()))
         .sorted(Comparator.comparing(Volume::name))
         .flatMap(volume ->
             volume.releasedNodes().stream()

@@ -83,6 +83,7 @@ class DiskEvictionIT {
             image: %s
             command: [sh, -c, '%s']
             volumes: ['data:/data', /cache]
+            x-skep: {data: {/cache: disposable}}
         volumes:
           data:
         """
@@ -150,7 +151,7 @@ class DiskEvictionIT {
 
   @Test
   @Order(4)
-  void anonymousVolumeIsRemovedWithItsWriter() throws IOException {
+  void disposableVolumeIsRemovedWithItsWriter() throws IOException {
     flood("cache", "exec 3>/cache/big");
 
     awaitOutput("waiting for a delay of", "describe", "service", "cache_app");

@@ -18,6 +18,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.Switchovers;
@@ -89,6 +90,13 @@ final class WriteCases {
           when volume.hold() == null
               && state.volumeByName(volume.name()).map(Volume::hold).isPresent() ->
           writeCase("Volume.hold", "no longer needed", mutation);
+      case Mutation.Put(Volume volume) when SlotVolumes.isSlotVolume(volume.name()) ->
+          writeCase(
+              "Volume",
+              volume.node() == null || volume.isRelocating()
+                  ? "its slot's task goes to another node"
+                  : "a node has created a slot volume",
+              mutation);
       case Mutation.Put(Volume volume) when Switchovers.isInProgress(volume) ->
           writeCase("Volume.move", "its node is drained", mutation);
       case Mutation.Put(Volume volume) when volume.hasGivenUpSwitchover() ->

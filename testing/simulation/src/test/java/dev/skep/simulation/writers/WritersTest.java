@@ -64,6 +64,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
 import dev.skep.simulation.writers.WriterTable.Row;
 import java.lang.reflect.RecordComponent;
@@ -74,6 +75,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -339,6 +341,7 @@ class WritersTest {
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
+    handOverSlotVolume(cluster);
     reportMissingStandby(cluster);
 
     runBackupAndReleaseHolds(cluster);
@@ -497,6 +500,39 @@ class WritersTest {
             .withDescription(
                 N2.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())));
     cluster.commit(List.of(new Mutation.Put(volume.boundTo(N2)), new Mutation.Put(again)));
+    cluster.settle();
+  }
+
+  /** Lets a node report the volume of a slot, and makes the slot's task leave that node. */
+  private static void handOverSlotVolume(RecordingCluster cluster) {
+    ServiceSpec spec = Samples.spec("cache", 1);
+    cluster.request((state, request) -> ServiceAdmission.create(state, request, spec));
+    cluster.settle();
+    Id service = cluster.state().serviceByName("cache").orElseThrow().id();
+    Task task = cluster.state().tasksOfService(service).findFirst().orElseThrow();
+    Node node = Optional.ofNullable(task.node()).flatMap(cluster.state()::node).orElseThrow();
+    String name =
+        SlotVolumeName.of("cache", service, task.slotKey(), task.id(), "/data").toString();
+    VolumeInventory inventory = VolumeInventory.of(List.of(name), List.of());
+    cluster.observeNode(
+        node.withDescription(node.description().withVolumes(inventory)), Duration.ofDays(3));
+    cluster.settle();
+    cluster.commit(
+        List.of(
+            new Mutation.Put(
+                cluster
+                    .state()
+                    .node(node.id())
+                    .orElseThrow()
+                    .withAvailability(Node.Availability.DRAIN))));
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "cache"));
+    cluster.observeNode(node, Duration.ofDays(3));
+    cluster.commit(
+        List.of(
+            new Mutation.Put(node),
+            new Mutation.Delete(
+                Kind.VOLUME, cluster.state().volumeByName(name).orElseThrow().id())));
     cluster.settle();
   }
 

@@ -1,0 +1,175 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.DataMount.Storage;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.SlotVolumeName;
+import dev.skep.api.value.TaskState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the {@linkplain SlotVolumeName slot volumes} of tasks. A slot's current volumes are those
+ * that are bound to a node. Unlike a pinned volume, they do not confine its tasks to that node.
+ */
+public final class SlotVolumes {
+  private SlotVolumes() {}
+
+  /** A node's copy of a slot volume whose service still exists. */
+  public record Copy(Node node, SlotVolumeName name, Service service) {}
+
+  /** Returns whether a volume's name is that of a slot volume. */
+  public static boolean isSlotVolume(String name) {
+    return SlotVolumeName.parse(name).isPresent();
+  }
+
+  /** Returns whether a service's slots keep anonymous volumes. One-time work always starts anew. */
+  public static boolean applyTo(ClusterState state, Id service) {
+    return !OneTimeWork.isPerformedBy(state, service);
+  }
+
+  /** Returns the bound volumes of a task's slot that its spec does not rule out, sorted by name. */
+  public static List<Volume> of(ClusterState state, Task task) {
+    if (state.count(Kind.VOLUME) == 0) {
+      return List.of();
+    }
+    return specOf(state, task).stream()
+        .flatMap(spec ->
+            state
+                .slotVolumes(SlotVolumeName.ownerOf(spec.name(), task.service(), task.slotKey()))
+                .filter(volume -> volume.node() != null && isWanted(spec, nameOf(volume))))
+        .filter(_ -> applyTo(state, task.service()))
+        .sorted(Comparator.comparing(Volume::name))
+        .toList();
+  }
+
+  /** Returns the names of the existing volumes that an assigned task mounts. */
+  public static List<String> mountedBy(ClusterState state, Task task) {
+    return of(state, task).stream()
+        .filter(volume -> task.node() != null && task.node().equals(volume.node()))
+        .map(Volume::name)
+        .toList();
+  }
+
+  /** Only the image shows whether a path that the spec does not mention needs its volume. */
+  private static boolean isWanted(ServiceSpec spec, SlotVolumeName name) {
+    return TaskData.mentionedPaths(spec)
+        .filter(name::isFor)
+        .allMatch(path -> keptPaths(TaskData.of(spec, List.of(path))).anyMatch(path::equals));
+  }
+
+  /** Returns the parts of the name of a slot volume. */
+  public static SlotVolumeName nameOf(Volume volume) {
+    return SlotVolumeName.parse(volume.name()).orElseThrow();
+  }
+
+  /** Returns the task that was assigned to a node last, and so has the slot's latest data. */
+  public static Optional<Task> holder(ClusterState state, Id service, SlotKey slot) {
+    return state
+        .tasksInSlot(service, slot)
+        .filter(task -> task.node() != null && !task.isAbandonedMove())
+        .max(
+            Comparator.comparingLong((Task task) -> task.meta().version()).thenComparing(Task::id));
+  }
+
+  /** Returns the volumes that a task has created according to its node, and that are not known. */
+  public static List<SlotVolumeName> listed(ClusterState state, Task task) {
+    return nodeOf(state, task).stream()
+        .flatMap(SlotVolumes::namesOn)
+        .filter(name -> name.wasCreatedBy(task.id()) && name.belongsTo(task.service()))
+        .filter(name -> state.volumeByName(name.toString()).isEmpty())
+        .toList();
+  }
+
+  /**
+   * Returns the volumes that a task must have created according to its status, and that are not
+   * known. A node reports its tasks and its volumes separately, so either can arrive first.
+   */
+  public static List<SlotVolumeName> expected(ClusterState state, Task task) {
+    Optional<ServiceSpec> spec = specOf(state, task);
+    if (task.status().container() == null || spec.isEmpty()) {
+      return List.of();
+    }
+    return keptPaths(TaskData.ofTasks(spec.get(), Stream.of(task)))
+        .filter(_ -> nodeOf(state, task).filter(SlotVolumes::areSupportedBy).isPresent())
+        .filter(path -> of(state, task).stream().noneMatch(it -> nameOf(it).isFor(path)))
+        .map(path ->
+            SlotVolumeName.of(spec.get().name(), task.service(), task.slotKey(), task.id(), path))
+        .filter(name -> state.volumeByName(name.toString()).isEmpty())
+        .filter(_ -> applyTo(state, task.service()))
+        .toList();
+  }
+
+  private static boolean areSupportedBy(Node node) {
+    return FeatureLevel.of(node.description()) >= FeatureLevel.SLOT_VOLUMES;
+  }
+
+  /** Returns the copies on a node that can have writes that no other copy has. */
+  public static Stream<Copy> originalsOn(ClusterState state, Node node) {
+    return namesOn(node)
+        .filter(name -> {
+          @Nullable VolumeStamp stamp = node.description().volumeStamp(name.toString());
+          return stamp == null || stamp.bound();
+        })
+        .flatMap(name -> serviceOf(state, name).map(it -> new Copy(node, name, it)).stream());
+  }
+
+  /** Returns the service of a slot volume, unless it has been removed. */
+  public static Optional<Service> serviceOf(ClusterState state, SlotVolumeName name) {
+    return state.serviceByName(name.service()).filter(service -> name.belongsTo(service.id()));
+  }
+
+  /** Returns the copies whose slots have continued without them, sorted by name. */
+  public static List<Copy> leftBehind(ClusterState state) {
+    return state
+        .nodes()
+        .flatMap(node -> originalsOn(state, node))
+        .filter(copy -> isLeftBehind(state, copy))
+        .sorted(Comparator.comparing((Copy it) -> it.name.toString()))
+        .toList();
+  }
+
+  private static boolean isLeftBehind(ClusterState state, Copy copy) {
+    Optional<Task> holder =
+        copy.name.slotKey().flatMap(slot -> holder(state, copy.service.id(), slot));
+    Optional<Volume> volume = state.volumeByName(copy.name.toString());
+    if (volume.isEmpty()) {
+      return holder.filter(task -> copy.name.wasCreatedBy(task.id())).isEmpty();
+    }
+    return volume.get().node() == null
+        || holder
+            .filter(task -> task.state() == TaskState.RUNNING)
+            .flatMap(task -> specOf(state, task).map(it -> TaskData.ofTasks(it, Stream.of(task))))
+            .filter(data -> keptPaths(data).noneMatch(copy.name::isFor))
+            .isPresent();
+  }
+
+  private static Stream<String> keptPaths(TaskData data) {
+    return data.kept(Storage.ANONYMOUS_VOLUME).stream().map(DataMount::target);
+  }
+
+  private static Stream<SlotVolumeName> namesOn(Node node) {
+    return Stream.ofNullable(node.description().volumes())
+        .flatMap(inventory -> inventory.local().stream())
+        .flatMap(name -> SlotVolumeName.parse(name).stream());
+  }
+
+  private static Optional<Node> nodeOf(ClusterState state, Task task) {
+    return Optional.ofNullable(task.node()).flatMap(state::node);
+  }
+
+  private static Optional<ServiceSpec> specOf(ClusterState state, Task task) {
+    return state.serviceRevision(task.revision()).map(ServiceRevision::spec);
+  }
+}

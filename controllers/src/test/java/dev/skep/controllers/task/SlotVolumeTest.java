@@ -1,0 +1,199 @@
+package dev.skep.controllers.task;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Durability;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SlotVolumes;
+import dev.skep.api.value.ContainerId;
+import dev.skep.api.value.SlotVolumeName;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.placement.SlotVolumeHandover;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the volume of an image's {@code VOLUME} reaches the next task of its slot. */
+class SlotVolumeTest {
+  private final ClusterFixture fixture = ClusterFixture.nodes("n1", "n2");
+  private String volume = "";
+
+  @BeforeEach
+  void runOnSecondNode() {
+    fixture.finalizeUpgrade();
+    list("n1");
+    list("n2");
+    fixture.service("db", 1);
+    Task first = addTask("first");
+    fixture.placeTask(first, "n2", TaskState.RUNNING);
+    Task running = fixture.newestTask("db", 1);
+    Task.ContainerStatus container =
+        new Task.ContainerStatus(ContainerId.of("c".repeat(64)), 1, 0, null, List.of("/data"));
+    fixture.apply(
+        new Mutation.ReportTask(
+            first.id(), running.node(), running.status().withContainer(container)));
+    volume =
+        SlotVolumeName.of("db", first.service(), first.slotKey(), first.id(), "/data").toString();
+  }
+
+  private Task addTask(String name) {
+    Task task =
+        Task.pending(
+            Samples.id(name),
+            fixture.service("db").id(),
+            fixture.service("db").revision(),
+            1,
+            TaskState.RUNNING);
+    fixture.put(task);
+    return task;
+  }
+
+  private void list(String node, String... names) {
+    VolumeInventory inventory = VolumeInventory.of(List.of(names), List.of());
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id(node), fixture.node(node).description().withVolumes(inventory)));
+  }
+
+  private void bind() {
+    list("n2", volume);
+    fixture.reconcile(new SlotVolumeController(), fixture.node("n2").id());
+  }
+
+  private void replace(boolean stopped) {
+    Task old = fixture.oldestTask("db", 1);
+    fixture.apply(new Mutation.SetDesiredState(old.id(), TaskState.SHUTDOWN));
+    if (stopped) {
+      fixture.apply(
+          new Mutation.ReportTask(
+              old.id(), old.node(), old.status().withState(TaskState.SHUTDOWN)));
+    }
+    addTask("second");
+    schedule();
+  }
+
+  private void schedule() {
+    fixture.reconcile(new SchedulerController(), SchedulerController.Scope.CLUSTER);
+  }
+
+  private Task next() {
+    return fixture.state().task(Samples.id("second")).orElseThrow();
+  }
+
+  private Volume stored() {
+    return fixture.state().volumeByName(volume).orElseThrow();
+  }
+
+  @Test
+  void nextTaskGetsTheVolumeOnItsNode() {
+    bind();
+    replace(true);
+
+    assertThat(next().node()).isEqualTo(fixture.node("n2").id());
+    assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
+  }
+
+  @Test
+  void nextTaskGetsAVolumeThatTheNodeHasNotListedYet() {
+    replace(true);
+
+    assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
+    bind();
+    assertThat(stored().isEstablished()).isTrue();
+  }
+
+  @Test
+  void nextTaskWaitsUntilItsPredecessorHasStopped() {
+    bind();
+    replace(false);
+
+    assertThat(next().node()).isNull();
+    assertThat(fixture.waitReason(next().id())).contains("previous task to stop using");
+  }
+
+  @Test
+  void volumeFollowsItsTaskOffADrainedNode() {
+    bind();
+    fixture.node("n2", Node.Availability.DRAIN);
+    replace(true);
+
+    assertThat(next().node()).isNull();
+    assertThat(stored().isRelocatingTo(fixture.node("n1").id())).isTrue();
+  }
+
+  @Test
+  void failedMoveIsRepeatedAndNeverGivesUpTheData() {
+    bind();
+    fixture.put(stored().withMoveFailure(ReasonCode.VOLUME_TARGET_FULL.of("n1", "2 GiB", "1 GiB")));
+    fixture.node("n2", Node.Availability.DRAIN);
+    replace(true);
+    assertThat(fixture.waitReason(next().id())).contains("could not be moved", "2 GiB", "release");
+
+    fixture.advanceTime(Duration.ofMinutes(1));
+    schedule();
+    assertThat(stored().isRelocating()).isTrue();
+    assertThat(next().node()).isNull();
+  }
+
+  @Test
+  void taskLeavesALostNodeAndItsVolumeIsNamed() {
+    bind();
+    assertThat(SlotVolumes.leftBehind(fixture.state())).isEmpty();
+    fixture.node("n2", Node.State.DOWN);
+    replace(false);
+
+    assertThat(next().node()).isEqualTo(fixture.node("n1").id());
+    assertThat(SlotVolumes.leftBehind(fixture.state()))
+        .map(copy -> copy.name().toString())
+        .containsExactly(volume);
+  }
+
+  @Test
+  void volumeStaysBoundWhileNoOtherNodeCanRunTheTask() {
+    bind();
+    fixture.node("n1", Node.Availability.DRAIN).node("n2", Node.State.DOWN);
+    replace(false);
+
+    assertThat(stored().node()).isEqualTo(fixture.node("n2").id());
+  }
+
+  @Test
+  void taskWaitsForARebootButNotForever() {
+    bind();
+    fixture.node("n2", Node.Departure.Kind.SHUTDOWN);
+    fixture.apply(
+        new Mutation.ReportNode(
+            Samples.id("n2"), fixture.node("n2").status().withState(Node.State.DOWN)));
+    replace(true);
+    assertThat(fixture.waitReason(next().id())).contains("rebooting");
+
+    fixture.advanceTime(SlotVolumeHandover.REBOOT_TIMEOUT);
+    schedule();
+    assertThat(next().node()).isEqualTo(fixture.node("n1").id());
+  }
+
+  @Test
+  void disposablePathDoesNotDelayADrain() {
+    bind();
+    fixture.updateService(
+        "db",
+        spec ->
+            spec.withTask(
+                spec.task()
+                    .withContainer(
+                        spec.task().container().withData(Map.of("/data", Durability.DISPOSABLE)))));
+    fixture.node("n2", Node.Availability.DRAIN);
+    replace(true);
+
+    assertThat(next().node()).isEqualTo(fixture.node("n1").id());
+  }
+}
