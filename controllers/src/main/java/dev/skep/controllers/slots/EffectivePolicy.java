@@ -7,8 +7,8 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.DataMount.Storage;
+import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import java.util.stream.Stream;
@@ -25,9 +25,11 @@ public final class EffectivePolicy {
    *
    * @param status the service's update status, or null if there is none
    */
-  public static UpdatePolicy of(ClusterState state, Id service, ServiceSpec spec, @Nullable UpdateStatus status) {
+  public static UpdatePolicy of(
+      ClusterState state, Id service, ServiceSpec spec, @Nullable UpdateStatus status) {
     UpdatePolicy policy = of(spec, status, state.tasksOfService(service));
-    return policy.order() == Order.START_FIRST && !HostPathPins.keptPaths(state, service, spec).isEmpty()
+    return policy.order() == Order.START_FIRST
+            && !HostPathPins.keptPaths(state, service, spec).isEmpty()
         ? stoppingFirst(policy)
         : policy;
   }
@@ -36,7 +38,8 @@ public final class EffectivePolicy {
    * Returns the policy for some tasks, without regard to bind mounts. Unlike the policy of the
    * whole service, it takes no time that grows with the number of replicas.
    */
-  public static UpdatePolicy of(ServiceSpec spec, @Nullable UpdateStatus status, Stream<Task> tasks) {
+  public static UpdatePolicy of(
+      ServiceSpec spec, @Nullable UpdateStatus status, Stream<Task> tasks) {
     UpdatePolicy policy = spec.policyFor(status);
     return policy.order() == Order.START_FIRST
             && (VolumeUse.hasExclusiveVolumes(spec)

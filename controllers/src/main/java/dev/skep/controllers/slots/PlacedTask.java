@@ -61,7 +61,8 @@ public record PlacedTask(
             ? HostPathPins.find(state, task).filter(pin -> pin.node().equals(task.node()))
             : Optional.empty();
     // The replacement of a pinned task cannot start on another node.
-    boolean outlastsDrain = runsOnDrainedNode && volume.isEmpty() && hostPath.isEmpty() && startsFirst(task, state);
+    boolean outlastsDrain =
+        runsOnDrainedNode && volume.isEmpty() && hostPath.isEmpty() && startsFirst(task, state);
     boolean finishesFirst =
         task.shouldRun()
             && task.desired() != TaskState.READY

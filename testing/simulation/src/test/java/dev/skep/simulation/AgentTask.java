@@ -1,11 +1,15 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.Status;
 import dev.skep.api.model.Task.StatusCause;
+import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SlotMounts;
 import dev.skep.simulation.SimEngine.Container;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -193,7 +197,9 @@ final class AgentTask {
       // A task is starting until it is ready for the first time.
       state = container.wasReady() ? TaskState.RUNNING : TaskState.STARTING;
       Status status =
-          Status.of(state, "started").withCause(container.isReady() ? null : StatusCause.NOT_READY);
+          withContainer(
+              Status.of(state, "started")
+                  .withCause(container.isReady() ? null : StatusCause.NOT_READY));
       if (!status.equals(reported)) {
         reported = status;
         report.accept(assigned.id(), status);
@@ -228,8 +234,25 @@ final class AgentTask {
   private void transitionTo(Status next) {
     if (!state.isTerminal() && next.state().isAfter(state)) {
       state = next.state();
-      reported = next;
-      report.accept(assigned.id(), next);
+      reported = withContainer(next);
+      report.accept(assigned.id(), reported);
     }
+  }
+
+  /** Only the volumes of slots need the status of a container. */
+  private Status withContainer(Status status) {
+    List<String> imageVolumes = SimEngine.imageVolumesOf(assigned);
+    return engine
+        .container(assigned.id())
+        .filter(_ -> !SlotMounts.of(assigned, imageVolumes).isEmpty())
+        .map(it ->
+            status.withContainer(
+                new Task.ContainerStatus(
+                    ContainerId.of(assigned.id().toString()),
+                    it.phase() == SimEngine.Phase.RUNNING ? 1 : 0,
+                    it.exitCode(),
+                    null,
+                    it.phase() == SimEngine.Phase.CREATED ? List.of() : imageVolumes)))
+        .orElse(status);
   }
 }

@@ -117,10 +117,10 @@ final class FaultInjector {
   void deleteVolumes() {
     SimHost host = world.faultRandom().pick(world.hosts());
     if (host.isUp() && host.engine().isAvailable()) {
-      for (SimVolume volume : host.engine().pruneVolumes(true)) {
+      for (SimVolume volume : host.engine().pruneVolumes(world.faultSettings().removesGuards)) {
         note(host.name(), "a user deletes volume " + volume.name);
         world.invariants().onVolumeDeleted(host, volume);
-        if (world.faultRandom().withProbability(0.3)) {
+        if (world.faultSettings().removesGuards && world.faultRandom().withProbability(0.3)) {
           note(host.name(), "a user creates volume " + volume.name + " again");
           host.engine().createCopy(volume.name, "").recreated = true;
         }

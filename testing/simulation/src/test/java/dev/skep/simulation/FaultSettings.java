@@ -48,6 +48,9 @@ final class FaultSettings {
   /** Time that a container needs to stop, in milliseconds, or 0 for a random time. */
   long stopTime;
 
+  /** Whether a user who prunes volumes first removes the containers that protect them. */
+  boolean removesGuards = true;
+
   /** Whether no node has room for the capture of a backup. */
   boolean capturesFail;
 

@@ -8,6 +8,7 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedVolume;
+import dev.skep.api.wire.agent.SlotMounts;
 import dev.skep.api.wire.agent.WrittenStamps;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A simulated container engine. It is the ground truth for what is running on a host. */
 final class SimEngine {
+  /** An image that declares {@link AcknowledgedWriteInvariant#OWN} with {@code VOLUME}. */
+  static final String IMAGE_WITH_VOLUME = "database:1";
+
   private static final long MAX_CREATE_TIME = 6_000;
   private static final long STALL_POLL_INTERVAL = 5_000;
 
@@ -89,6 +93,11 @@ final class SimEngine {
   static final class Container {
     private final AssignedTask task;
     private final List<String> volumes;
+
+    /** The files at each target of a mount, from the container's start. */
+    private final Map<String, SimVolume> files = new HashMap<>();
+
+    private final Map<SimVolume, SimVolume.Content> written = new HashMap<>();
     private Phase phase = Phase.CREATED;
     private int exitCode;
     private boolean stopping;
@@ -109,6 +118,16 @@ final class SimEngine {
     /** Returns the names of the volumes that the container mounts. */
     List<String> volumes() {
       return volumes;
+    }
+
+    /** Returns the files at a path, or null if nothing is mounted there or it has never run. */
+    @Nullable SimVolume filesAt(String path) {
+      return files.get(path);
+    }
+
+    /** Returns the content that the container's last write to a volume has produced. */
+    SimVolume.Content writtenTo(SimVolume volume) {
+      return written.getOrDefault(volume, SimVolume.Content.EMPTY);
     }
 
     Phase phase() {
@@ -397,8 +416,33 @@ final class SimEngine {
 
   private void write(Container container) {
     if (!readOnly) {
-      volumesOf(container).forEach(volume -> volume.write(world.eventQueue().now()));
+      container.files.values().stream()
+          .distinct()
+          .forEach(volume -> {
+            volume.write(world.eventQueue().now());
+            container.written.put(volume, volume.content);
+          });
     }
+  }
+
+  /** An anonymous volume has no name, so it ends with its container. */
+  private void mountFiles(Container container) {
+    mountsOf(container.task)
+        .forEach(mount ->
+            volume(mount.source()).ifPresent(it -> container.files.put(mount.target(), it)));
+    Stream.concat(
+            imageVolumesOf(container.task).stream(),
+            container.task.spec().container().mounts().stream()
+                .filter(it -> it.source().isEmpty())
+                .map(Mount::target))
+        .forEach(path -> container.files.computeIfAbsent(path, _ -> new SimVolume("", "", 0)));
+  }
+
+  /** Returns the paths that a task's image declares with {@code VOLUME}. */
+  static List<String> imageVolumesOf(AssignedTask task) {
+    return task.spec().container().image().equals(IMAGE_WITH_VOLUME)
+        ? List.of(AcknowledgedWriteInvariant.OWN)
+        : List.of();
   }
 
   private Stream<SimVolume> volumesOf(Container container) {
@@ -414,7 +458,12 @@ final class SimEngine {
   }
 
   private static Stream<Mount> mountsOf(AssignedTask task) {
-    return Stream.concat(mountOf(task).stream(), task.spec().container().mounts().stream().skip(1));
+    return Stream.of(
+            mountOf(task).stream(),
+            task.spec().container().mounts().stream().skip(1),
+            SlotMounts.of(task, imageVolumesOf(task)).stream())
+        .flatMap(mounts -> mounts)
+        .filter(mount -> !mount.source().isEmpty());
   }
 
   private static Optional<Mount> mountOf(AssignedTask task) {
@@ -461,6 +510,7 @@ final class SimEngine {
           } else {
             container.phase = Phase.RUNNING;
             volumesOf(container).forEach(world::onVolumeOpened);
+            mountFiles(container);
             write(container);
             world.onContainerStarted();
             scheduleExit(container);

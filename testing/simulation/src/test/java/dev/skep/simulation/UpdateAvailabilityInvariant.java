@@ -147,6 +147,7 @@ final class UpdateAvailabilityInvariant implements Invariant {
     RestartPolicy restart = spec.restart();
     return spec.policyFor(service.update()).order() == Order.START_FIRST
         && !VolumeUse.hasExclusiveVolumes(spec)
+        && !AcknowledgedWriteInvariant.hasOwnFiles(spec)
         && restart.condition() == RestartPolicy.Condition.ANY
         && restart.maxAttempts() == 0;
   }

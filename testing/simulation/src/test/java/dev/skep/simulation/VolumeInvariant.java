@@ -56,6 +56,7 @@ final class VolumeInvariant implements Invariant {
     return mounts.stream()
         .filter(mount -> mount.type() == Mount.Type.VOLUME)
         .findFirst()
+        .filter(mount -> !mount.source().isEmpty())
         .filter(mount -> slot > 0 || !mount.source().contains(SpecGenerator.SLOT))
         .map(mount -> mount.withSource(mount.source().replace(SpecGenerator.SLOT, "" + slot)));
   }

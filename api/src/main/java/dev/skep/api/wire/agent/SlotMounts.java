@@ -1,4 +1,4 @@
-package dev.skep.agent.task;
+package dev.skep.api.wire.agent;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -8,7 +8,6 @@ import dev.skep.api.state.TaskData;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.Strings;
-import dev.skep.api.wire.agent.AssignedTask;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

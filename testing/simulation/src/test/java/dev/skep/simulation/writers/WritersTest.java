@@ -341,7 +341,6 @@ class WritersTest {
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
-    handOverSlotVolume(cluster);
     reportMissingStandby(cluster);
 
     runBackupAndReleaseHolds(cluster);
@@ -364,6 +363,7 @@ class WritersTest {
         .allSatisfy(kind -> assertThat(cluster.count(kind)).isZero());
     switchOverDrainedVolume(cluster);
     holdAddressDespiteConflict(cluster);
+    handOverSlotVolume(cluster);
     return cluster;
   }
 
@@ -506,6 +506,7 @@ class WritersTest {
   /** Lets a node report the volume of a slot, and makes the slot's task leave that node. */
   private static void handOverSlotVolume(RecordingCluster cluster) {
     ServiceSpec spec = Samples.spec("cache", 1);
+    cluster.commit(List.of(new Mutation.Put(Samples.node("spare"))));
     cluster.request((state, request) -> ServiceAdmission.create(state, request, spec));
     cluster.settle();
     Id service = cluster.state().serviceByName("cache").orElseThrow().id();
@@ -525,14 +526,6 @@ class WritersTest {
                     .node(node.id())
                     .orElseThrow()
                     .withAvailability(Node.Availability.DRAIN))));
-    cluster.settle();
-    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "cache"));
-    cluster.observeNode(node, Duration.ofDays(3));
-    cluster.commit(
-        List.of(
-            new Mutation.Put(node),
-            new Mutation.Delete(
-                Kind.VOLUME, cluster.state().volumeByName(name).orElseThrow().id())));
     cluster.settle();
   }
 
