@@ -96,7 +96,7 @@ soak-apt: require-root packages ### Install from the apt repository on Debian 12
 	@testing/package/previous > /dev/null
 	@$(SELECT) --tests=AptRepositoryIT
 
-soak-upgrade: ### Upgrade a cluster of the previous release under the workload of the chaos test
+soak-upgrade: ### Upgrade a cluster of the previous release under the workload of the chaos test (PREVIOUS_DIST=DIR skips its build)
 	@$(MAKE) chaos SEED=upgrade MINUTES=0
 
 soak-guest: require-root packages ### Install the deb in a virtual machine with Debian's kernel, join it to a cluster, and reboot it

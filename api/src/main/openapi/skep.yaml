@@ -1560,6 +1560,34 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ClusterVersionView" }
         default: { $ref: "#/components/responses/Error" }
+  /cluster/finalize/hold:
+    post:
+      tags: [nodes]
+      operationId: holdFinalization
+      summary: Hold the automatic finalization
+      description: |
+        Keeps the cluster from raising its feature level by itself. The hold can precede an upgrade, and ends when the
+        level is raised.
+      responses:
+        "200":
+          description: The feature level and the versions of the nodes.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ClusterVersionView" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [nodes]
+      operationId: resumeFinalization
+      summary: Resume the automatic finalization
+      description: |
+        Ends the hold. The cluster raises its feature level after all nodes have supported the new one for another day.
+      responses:
+        "200":
+          description: The feature level and the versions of the nodes.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ClusterVersionView" }
+        default: { $ref: "#/components/responses/Error" }
   /networks:
     get:
       tags: [networks]
@@ -4750,7 +4778,7 @@ components:
     ClusterVersionView:
       description: The feature level of the cluster and the versions of its nodes.
       type: object
-      required: [featureLevel, nodes]
+      required: [featureLevel, nodes, finalizationHeld]
       properties:
         featureLevel:
           type: integer
@@ -4761,6 +4789,14 @@ components:
           items:
             $ref: '#/components/schemas/ClusterVersionViewNodeVersion'
           description: All nodes, sorted by hostname.
+        finalizationHeld:
+          type: boolean
+          description: Whether an administrator holds the automatic finalization.
+        finalizesAt:
+          type: [string, 'null']
+          format: date-time
+          description: The expected time of the automatic finalization, or null if none is pending, it is
+            held, or a node is outdated or not ready.
     ClusterVersionViewNodeVersion:
       description: The build that a node reported in its latest session.
       type: object

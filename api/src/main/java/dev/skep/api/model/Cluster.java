@@ -79,7 +79,9 @@ public record Cluster(
    *     range; 0 means {@link #DEFAULT_ENCRYPTION_PORT}
    * @param swarmSettings Swarm settings that have no effect in skep, keyed by their path in Swarm's
    *     spec, for example {@code Raft.SnapshotInterval}. They are stored because Docker clients
-   *     compare them with the values that they sent.
+   *     compare them with the values that they sent. The keys that start with {@code Finalization.}
+   *     hold the progress of an upgrade instead, which must be stored at the previous feature
+   *     level.
    * @param encryptNetworks whether all networks are encrypted, regardless of their options
    * @param autoRebalance whether services are rebalanced after a node has joined or returned
    * @param drainTimeout how long one-time work can finish before it is evicted (see {@link

@@ -21,8 +21,8 @@ final class DescriptionEvents {
   private DescriptionEvents() {}
 
   /**
-   * Returns the events for the port conflicts, network conditions, and disk pressure that differ
-   * between the node's stored description and the reported one.
+   * Returns the events for the port conflicts, network conditions, disk pressure, and feature level
+   * that differ between the node's stored description and the reported one.
    */
   static List<Mutation> of(Controller<?, ?> source, Node node, Node.Description reported) {
     Node.Description stored = node.description();
@@ -56,6 +56,12 @@ final class DescriptionEvents {
                   "all disks have enough free space again")
               : source.event(
                   node, EventReason.DISK_PRESSURE, pressure.message(node.meta().name())));
+    }
+    if (stored.featureLevel() != 0 && stored.featureLevel() != reported.featureLevel()) {
+      String message =
+          "now runs skep %s, which supports feature level %s"
+              .formatted(reported.skepVersion(), reported.featureLevel());
+      events.add(source.event(node, EventReason.NODE_LEVEL_CHANGED, message));
     }
     return events;
   }

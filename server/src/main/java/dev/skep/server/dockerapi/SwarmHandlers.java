@@ -84,10 +84,9 @@ final class SwarmHandlers {
   /** Returns the cluster's settings and TLS information, without the join tokens. */
   static JsonObjectBuilder clusterInfo(ClusterState state) {
     JsonObjectBuilder json = ClusterResponse.of(ObjectViews.of(cluster(state)));
-    state
-        .settings()
-        .swarmSettings()
-        .forEach((path, value) -> json.put("Spec." + path, Tree.of(value)));
+    state.settings().swarmSettings().entrySet().stream()
+        .filter(it -> STORED_SETTINGS.contains(it.getKey()))
+        .forEach(it -> json.put("Spec." + it.getKey(), Tree.of(it.getValue())));
     return json.put("TLSInfo", tlsInfo(state));
   }
 

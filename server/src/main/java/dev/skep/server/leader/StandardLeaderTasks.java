@@ -32,6 +32,7 @@ import dev.skep.server.leader.rollout.RouteHealthTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.tag.ImageUpdateTask;
 import dev.skep.server.leader.tag.TagRegistry;
+import dev.skep.server.leader.upgrade.FinalizationTask;
 import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -115,6 +116,7 @@ public record StandardLeaderTasks(
                 new DivergedCopyTask(standbyCopies, captures),
                 new ErrorRateTask(load::updates, clock),
                 new FailoverTask(volumes, standbyCopies),
+                new FinalizationTask(clock),
                 new GitSyncTask(gitSync, clock),
                 heartbeats,
                 new ImageUpdateTask(tags, clock),

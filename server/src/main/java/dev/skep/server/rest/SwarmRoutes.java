@@ -59,6 +59,14 @@ final class SwarmRoutes {
         new Command(GET, "/swarm/dashboard", context -> context.ops().status().ofDashboard()),
         new Read("/cluster/version", (state, _) -> InfoViews.versions(state)),
         new Command(POST, "/cluster/finalize", context -> context.ops().nodes().finalizeUpgrade()),
+        new Command(
+            POST,
+            "/cluster/finalize/hold",
+            context -> context.ops().nodes().holdFinalization(true)),
+        new Command(
+            DELETE,
+            "/cluster/finalize/hold",
+            context -> context.ops().nodes().holdFinalization(false)),
         new Read("/swarm/ca", (state, _) -> CaViews.of(state)),
         new Command(
             POST,

@@ -71,7 +71,9 @@ class FeatureLevelIT {
                 NEW,
                 List.of(
                     new ClusterVersionView.NodeVersion(
-                        manager.info().nodeId(), "m", NextRelease.VERSION, NEW))));
+                        manager.info().nodeId(), "m", NextRelease.VERSION, NEW)),
+                false,
+                null));
     assertThat(manager.skep("info").stdout()).contains("Feature Level: " + NEW);
     manager.api.post(SET_BANNER);
 
@@ -103,6 +105,10 @@ class FeatureLevelIT {
     assertMixedClusterWorks(b.info().leader() ? b : c, "node a still runs skep");
 
     replace(a, next);
+    eventually().until(() -> versions(a).finalizesAt() != null);
+    eventually().until(() -> a.skep("events").stdout().contains("FinalizationScheduled"));
+    assertThat(a.skep("status").stdout()).contains("UpgradeNotFinalized", "is finalized at about");
+    assertThat(a.skep("cluster", "finalize", "--hold").orThrow().stdout()).contains("is held");
     b.compactLog();
     assertThat(versions(b).featureLevel()).isEqualTo(OLD);
     replace(b, current);
@@ -110,6 +116,11 @@ class FeatureLevelIT {
     assertThat(b.log()).doesNotContain("discarding", "quarantine");
     replace(b, next);
 
+    assertThat(b.skep("cluster", "version").stdout()).contains("is held");
+    assertThat(b.skep("cluster", "version", "--format={{.finalizationHeld}}").text())
+        .isEqualTo("true");
+    assertThat(b.skep("events").stdout()).contains("NodeLevelChanged");
+    assertThat(b.skep("cluster", "finalize", "--resume").stdout()).contains("at about");
     assertThat(a.api.post(FINALIZE).at("featureLevel").number()).isEqualTo(NEW);
     assertThat(b.api.post(FINALIZE).at("featureLevel").number()).isEqualTo(NEW);
     c.api.post(SET_BANNER);

@@ -117,6 +117,14 @@ public final class NodeOperations {
         .thenApply(result -> InfoViews.versions(result.committed().state()));
   }
 
+  /** Holds or resumes the automatic finalization of an upgrade. */
+  public CompletionStage<ClusterVersionView> holdFinalization(boolean held) {
+    return authorizer
+        .change()
+        .submit((state, request) -> FeatureLevelAdmission.hold(state, request, held))
+        .thenApply(result -> InfoViews.versions(result.committed().state()));
+  }
+
   /** Announces that skepd on a node will restart, or ends that announcement. */
   public CompletionStage<ChangeReport> setRestarting(String ref, boolean restarting) {
     return authorizer

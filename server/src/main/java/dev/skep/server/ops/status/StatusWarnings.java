@@ -1,6 +1,7 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.admission.images.TagGroup;
+import dev.skep.admission.node.Finalization;
 import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -76,6 +77,9 @@ final class StatusWarnings {
     return Stream.of(
             stateSize(state),
             failovers(state),
+            new Finalization(state)
+                .describe(health.now()).stream()
+                    .map(message -> Warning.of(WarningReason.UPGRADE_NOT_FINALIZED, message)),
             suspendedHosts(state),
             abandonedSnapshots(state),
             unmountedVolumes(state),

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.admission.node.Finalization;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -49,12 +50,15 @@ public final class InfoViews {
 
   /** Returns the cluster's feature level and the versions of its nodes. */
   public static ClusterVersionView versions(ClusterState state) {
+    Finalization finalization = new Finalization(state);
     return new ClusterVersionView(
         state.featureLevel(),
         state.nodesById().stream()
             .map(InfoViews::version)
             .sorted(Comparator.comparing(ClusterVersionView.NodeVersion::hostname))
-            .toList());
+            .toList(),
+        finalization.isHeld(),
+        finalization.expectedAt(state.time()).orElse(null));
   }
 
   private static ClusterVersionView.NodeVersion version(Node node) {

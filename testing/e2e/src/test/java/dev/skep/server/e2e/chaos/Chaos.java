@@ -187,7 +187,7 @@ public final class Chaos {
 
   /** Runs the rounds of a schedule, or the scripted round if there is none. */
   private void run(Optional<Schedule> schedule, Duration duration) {
-    workload.deployNewFeatures().orThrow();
+    workload.deployMonitoring();
     if (schedule.isPresent()) {
       workload.deployMembers();
       workload.deployFollower();

@@ -57,8 +57,15 @@ final class Upgrade {
     this.key = workload.shared().resolve("backup.key").toString();
   }
 
-  /** Builds the previous release unless it is cached, and returns its distribution. */
+  /**
+   * Returns the distribution of the previous release: the one in {@code PREVIOUS_DIST}, or else a
+   * cached or new build.
+   */
   static Path extractPreviousRelease(Path directory) {
+    String given = System.getenv().getOrDefault("PREVIOUS_DIST", "");
+    if (!given.isEmpty()) {
+      return Path.of(given).toAbsolutePath();
+    }
     Command.of(
             "sh",
             "-ec",
@@ -97,6 +104,8 @@ final class Upgrade {
           .forEach(it -> install(it, current));
       // The journal is a singleton, and its node has not restarted since the failover.
       Host manager = cluster.leader();
+      assertThat(cluster.operate("cluster", "version").stdout()).contains("finalizes the upgrade");
+      cluster.operate("cluster", "finalize", "--hold").orThrow();
       for (Host host : Stream.of(manager, workload.journal().primary()).distinct().toList()) {
         install(host, previous);
         install(host, current);
@@ -178,9 +187,11 @@ final class Upgrade {
   }
 
   private void finalizeUpgrade(Host host) {
+    assertThat(cluster.operate("cluster", "version").stdout()).contains("is held");
     assertThat(workload.deployNewFeatures().stderr()).contains("skep cluster finalize");
     cluster.operate("cluster", "finalize").orThrow();
     workload.deployNewFeatures().orThrow();
+    workload.deployMonitoring();
     await("the first heartbeat", () -> !recorder.history().all(Heartbeat.class).isEmpty());
     await(
         "the floating address",

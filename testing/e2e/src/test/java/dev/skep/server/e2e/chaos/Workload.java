@@ -195,7 +195,12 @@ final class Workload implements AutoCloseable {
     cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
   }
 
-  /** Applies the floating address and the alerts, which need this release's feature level. */
+  /** Applies the floating address and the alerts. */
+  void deployMonitoring() {
+    cluster.operate("apply", "-f", render("monitoring.yml").toString()).orThrow();
+  }
+
+  /** Applies a stack that needs this release's feature level. */
   ExecResult deployNewFeatures() {
     return cluster.operate("apply", "-f", render("new-features.yml").toString());
   }

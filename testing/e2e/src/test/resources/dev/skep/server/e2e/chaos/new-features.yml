@@ -1,13 +1,8 @@
-# The objects that the previous release does not support.
-apiVersion: skep.dev/v1
-kind: FloatingAddress
-metadata: {name: public}
-spec: {address: "@FLOATING_ADDRESS@"}
----
-apiVersion: skep.dev/v1
-kind: Notification
-metadata: {name: operator}
-spec:
-  alerts: true
-  url: "@RECEIVER@/alerts"
-  heartbeat: {url: "@RECEIVER@/heartbeat", interval: 5s}
+# A stack that the previous release does not support.
+name: features
+services:
+  cache:
+    image: "@WEB_IMAGE@"
+    volumes: [/cache]
+    deploy: {replicas: 0}
+    x-skep: {data: {/cache: disposable}}
