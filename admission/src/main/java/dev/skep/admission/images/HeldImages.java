@@ -1,6 +1,7 @@
 package dev.skep.admission.images;
 
 import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ChangeRisk;
@@ -10,17 +11,26 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.ImageConsent;
 import dev.skep.api.value.ImageName;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Makes an apply respect the settings of the services that follow their tag. */
+/**
+ * Decides which services keep their image although their tag has moved: those that follow the tag
+ * and whose settings hold the digest back, and those that {@link DataHold} protects.
+ */
 public final class HeldImages {
   private HeldImages() {}
 
@@ -29,11 +39,11 @@ public final class HeldImages {
    * A service that joins a group gets the group's digest.
    */
   public static DesiredStack keep(ClusterState state, TransactionBuilder tx, DesiredStack desired) {
-    if (desired.services().stream().noneMatch(ServiceSpec::followsTag)) {
-      return desired;
-    }
     List<ServiceSpec> specs = new ArrayList<>(desired.services());
-    for (TagGroup group : TagGroup.all(state)) {
+    specs.replaceAll(spec -> withStoredConsent(state, spec));
+    Set<String> followed = new HashSet<>();
+    boolean anyFollows = specs.stream().anyMatch(ServiceSpec::followsTag);
+    for (TagGroup group : anyFollows ? TagGroup.all(state) : List.<TagGroup>of()) {
       Predicate<ServiceSpec> follows =
           spec -> spec.followsTag() && spec.image().tagged().equals(group.tag());
       Map<String, ServiceSpec> live = new LinkedHashMap<>();
@@ -44,14 +54,67 @@ public final class HeldImages {
           live.put(spec.name(), group.restoredFor(service).map(group::spec).orElse(spec));
         }
       }
-      if (!live.isEmpty() && !moves(tx, group, live, specs.stream().filter(follows))) {
+      if (live.isEmpty()) {
+        continue;
+      }
+      specs.stream().filter(follows).forEach(spec -> followed.add(spec.name()));
+      if (!moves(tx, group, live, specs.stream().filter(follows))) {
         ServiceSpec first =
             group.restored().map(group::spec).orElse(live.values().iterator().next());
         specs.replaceAll(spec ->
             follows.test(spec) ? withImageOf(live.getOrDefault(spec.name(), first), spec) : spec);
       }
     }
+    DataHold data = DataHold.of(state, desired.name(), specs);
+    specs.replaceAll(spec -> followed.contains(spec.name()) ? spec : keep(data, spec, tx::warn));
     return desired.withServices(specs);
+  }
+
+  /**
+   * Admits one service that the Docker CLI has built from a stack file. The CLI resolves each tag
+   * again, so a new digest is not a request for it.
+   *
+   * @param admission admits the spec with the image that it keeps
+   */
+  public static AdmittedRequest keep(
+      ClusterState state, ServiceSpec desired, Function<ServiceSpec, AdmittedRequest> admission) {
+    String stack = Stack.nameIn(desired.labels());
+    if (stack.isEmpty() || !desired.labels().containsKey(Stack.IMAGE_LABEL)) {
+      return admission.apply(desired);
+    }
+    List<AdmissionWarning> warnings = new ArrayList<>();
+    AdmittedRequest admitted =
+        admission.apply(keep(DataHold.of(state, stack, List.of(desired)), desired, warnings::add));
+    warnings.addAll(admitted.warnings());
+    return admitted.withWarnings(warnings);
+  }
+
+  private static ServiceSpec keep(
+      DataHold data, ServiceSpec spec, Consumer<AdmissionWarning> warn) {
+    Optional<DataHold.Kept> kept = data.find(spec);
+    kept.filter(_ -> spec.image().isPinned()).ifPresent(it -> warn.accept(it.warning(spec)));
+    return kept.map(it -> withImageOf(it.source(), spec)).orElse(spec);
+  }
+
+  /**
+   * Omits the consent to updates over data if the cluster cannot store it yet, or if it would be a
+   * change without an effect.
+   */
+  private static ServiceSpec withStoredConsent(ClusterState state, ServiceSpec spec) {
+    ImageUpdateSpec settings = spec.imageUpdate();
+    if (settings == null || !settings.overData()) {
+      return spec;
+    }
+    ServiceSpec without = spec.withImageUpdate(settings.withOverData(false));
+    boolean redundant =
+        state
+            .serviceByName(spec.name())
+            .filter(it ->
+                Objects.equals(
+                    without.imageUpdate(), state.spec(it.id()).orElseThrow().imageUpdate()))
+            .filter(it -> !ImageConsent.isMissing(state, it.id(), without))
+            .isPresent();
+    return redundant || state.featureLevel() < FeatureLevel.IMAGE_CONSENT ? without : spec;
   }
 
   /**

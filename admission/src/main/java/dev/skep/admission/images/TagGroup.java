@@ -15,6 +15,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackDependency;
 import dev.skep.api.model.TagStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
@@ -158,6 +159,14 @@ public record TagGroup(ClusterState state, String tag, List<Service> services) {
       return Optional.of(new Hold("that digest was rolled back", null));
     } else if (settings.mode() == ImageUpdateSpec.Mode.NOTIFY) {
       return Optional.of(new Hold("its image_update mode is notify", null));
+    }
+    Optional<Service> withData =
+        services.stream()
+            .filter(it -> !settings.overData() && ImageConsent.isMissing(state, it.id(), spec(it)))
+            .findFirst();
+    if (withData.isPresent()) {
+      return Optional.of(
+          new Hold("service " + withData.get().meta().name() + " has kept data", null));
     } else if (services.stream()
         .anyMatch(it -> it.lastRolloutCause().filter(Cause::isManualRollback).isPresent())) {
       return Optional.of(new Hold("a manual rollback has paused its image updates", null));

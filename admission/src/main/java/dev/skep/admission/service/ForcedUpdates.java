@@ -4,11 +4,13 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.slots.CompletedRuns;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +52,7 @@ public final class ForcedUpdates {
   /**
    * Restarts the dependents of a service whose tasks are being replaced, if they set {@code
    * depends_on.*.restart}. A dependent in another stack refers to an earlier service with the same
-   * name, and is not restarted.
+   * name, and is not restarted. A rollback repeats no one-time work.
    */
   static void restartDependents(ClusterState state, TransactionBuilder tx, Service replaced) {
     String name = replaced.meta().name();
@@ -59,6 +61,9 @@ public final class ForcedUpdates {
         .dependents(name)
         .filter(service -> !service.isRemoving() && !service.id().equals(replaced.id()))
         .filter(service -> stack.equals(Stack.nameIn(service.meta().labels())))
+        .filter(service ->
+            !ServiceRevision.Cause.isManualRollback(tx.cause())
+                || !CompletedRuns.isOneTime(state, service, state.spec(service.id()).orElseThrow()))
         .sorted(Comparator.comparing(Service::id))
         .forEach(service -> {
           ServiceSpec spec = state.spec(service.id()).orElseThrow();

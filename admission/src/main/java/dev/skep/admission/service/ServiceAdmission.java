@@ -261,6 +261,7 @@ public final class ServiceAdmission {
                             + " use 'skep service update' or 'skep apply'.")
                         .formatted(service.meta().name())));
     TransactionBuilder tx = new TransactionBuilder(request, ServiceRevision.Cause.SERVICE_ROLLBACK);
+    CompletedWork.checkRollback(state, service, previous);
     checkNetworks(state, tx, previous);
     checkLoopbackPorts(state, tx, service, previous);
     AbandonedVolumes.ofRollback(state, service, previous)

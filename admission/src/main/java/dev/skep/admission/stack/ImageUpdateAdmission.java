@@ -10,6 +10,7 @@ import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.images.TagGroup;
 import dev.skep.admission.images.TagObservation;
+import dev.skep.admission.service.CompletedWork;
 import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.admission.service.ServiceWriter;
 import dev.skep.api.Id;
@@ -151,7 +152,8 @@ public final class ImageUpdateAdmission {
         .forEach(service -> specs.put(service.meta().name(), group.spec(service)));
     group.services().stream()
         .filter(selected)
-        .forEach(it -> specs.put(it.meta().name(), group.spec(it).withImageDigest(digest)));
+        .map(it -> CompletedWork.resume(state, group.spec(it)).withImageDigest(digest))
+        .forEach(spec -> specs.put(spec.name(), spec));
     Map<String, Id> revisions = new HashMap<>();
     for (ServiceSpec spec : ForcedUpdates.withCounters(state, List.copyOf(specs.values()))) {
       Service service = state.serviceByName(spec.name()).orElseThrow();

@@ -15,6 +15,7 @@ import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.PreviousSpec;
@@ -76,11 +77,14 @@ record StackRollback(
   }
 
   /**
-   * A job, such as a migration in a {@code pre_start} step, changes data that no revision holds.
+   * A job, such as a migration in a {@code pre_start} step, changes data that no revision holds. It
+   * runs only if it is not known to have completed.
    */
   private void warnAboutJobs() {
     tx.written(ServiceRevision.class)
         .filter(next -> next.spec().isOneTimeJob())
+        .filter(next ->
+            !(next.spec().mode() instanceof Mode.ReplicatedJob(long _, long total) && total == 0))
         .filter(next -> state.spec(next.service()).filter(next.spec()::hasSameTaskConfig).isEmpty())
         .map(next ->
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"

@@ -7,6 +7,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.diff.Removals;
+import dev.skep.admission.service.CompletedWork;
 import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceWriter;
@@ -76,8 +77,11 @@ final class StackServices {
   /** Creates, updates and removes services to match the given specs. */
   void apply(List<ServiceSpec> specs) {
     List<ServiceSpec> desired =
-        ForcedUpdates.withCounters(
-            state, specs.stream().map(this::keepAutoscaledReplicas).toList());
+        CompletedWork.skip(
+            state,
+            tx,
+            ForcedUpdates.withCounters(
+                state, specs.stream().map(this::keepAutoscaledReplicas).toList()));
     Set<String> names = desired.stream().map(ServiceSpec::name).collect(Collectors.toSet());
     List<Service> obsolete =
         of(state, stack).stream()

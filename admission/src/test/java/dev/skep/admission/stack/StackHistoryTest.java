@@ -263,7 +263,7 @@ class StackHistoryTest {
   }
 
   @Test
-  void rollbackNamesTheJobsThatRunAgain() {
+  void rollbackNamesTheJobsThatItSkips() {
     AdmissionFixture fixture = AdmissionFixture.empty();
     fixture.apply(services(migration("web:1"), inStack("shop_web", 1)));
     fixture.converge();
@@ -274,7 +274,7 @@ class StackHistoryTest {
     assertThat(warnings(rollback(fixture, 1)))
         .singleElement()
         .asString()
-        .startsWith("job shop_web-pre-start-1 runs again as revision 1 defines it");
+        .startsWith("service shop_web-pre-start-1 is scaled to zero");
   }
 
   @Test

@@ -20,8 +20,9 @@ public enum ChangeRisk {
   IMAGE_UNAVAILABLE("A node may lack the image of a service."),
   IMAGE_UPDATE_FORCED(
       "A service that follows its tag takes a digest before its settings allow it."),
-  IMAGE_UPDATE_HELD("A service that follows its tag keeps its digest, although the tag has moved."),
-  JOB_AFFECTED("A job runs again, or uses a volume that changes."),
+  IMAGE_UPDATE_HELD(
+      "A service keeps its image although the tag has moved, because of its data or its settings."),
+  JOB_AFFECTED("A job runs again, is skipped, or uses a volume that changes."),
   MANAGED_ELSEWHERE("A Git source or the next apply reverts the change."),
   NAME_AMBIGUOUS("A service resolves one name to services of several other stacks."),
   NO_EFFECT("A part of the request has no effect."),

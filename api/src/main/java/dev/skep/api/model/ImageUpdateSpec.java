@@ -1,5 +1,7 @@
 package dev.skep.api.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.CronSchedule;
 import java.time.Duration;
@@ -13,17 +15,22 @@ import org.jspecify.annotations.Nullable;
  * @param interval the longest time between two checks of the tag
  * @param minAge how long the tag must have pointed to a digest before the service takes it
  * @param window when updates can start, or null for any time
+ * @param overData whether the file sets the mode to update, which then applies to kept data too
  */
 @Withers
 public record ImageUpdateSpec(
-    Duration interval, Mode mode, Duration minAge, @Nullable Window window)
+    Duration interval,
+    Mode mode,
+    Duration minAge,
+    @Nullable Window window,
+    @SinceLevel(3) @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean overData)
     implements ImageUpdateSpecBuilder.With {
   /** The shortest interval, which protects registries. */
   public static final Duration MIN_INTERVAL = Duration.ofMinutes(1);
 
   /** Returns the settings that take each new digest immediately. */
   public static ImageUpdateSpec every(Duration interval) {
-    return new ImageUpdateSpec(interval, Mode.UPDATE, Duration.ZERO, null);
+    return new ImageUpdateSpec(interval, Mode.UPDATE, Duration.ZERO, null, false);
   }
 
   /** The reaction to a new digest. */

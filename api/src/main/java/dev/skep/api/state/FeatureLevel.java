@@ -54,6 +54,9 @@ public final class FeatureLevel {
   /** The level from which a removed stack is restored with its ID. */
   public static final int RESTORED_STACK_IDS = 2;
 
+  /** The level from which a service records that its file allows image updates over its data. */
+  public static final int IMAGE_CONSENT = 3;
+
   /** The level from which the replicas of a service can share one copy of a volume. */
   public static final int SHARED_VOLUMES = 3;
 

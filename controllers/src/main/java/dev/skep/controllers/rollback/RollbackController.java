@@ -9,22 +9,18 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.Task;
-import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Transaction.Precondition;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.AbandonedVolumes;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.slots.RestartRule;
-import dev.skep.controllers.slots.RolloutAttempts;
+import dev.skep.controllers.slots.CompletedRuns;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,8 +86,14 @@ public final class RollbackController implements Controller<Id, RollbackControll
           ReasonCode.ROLLBACK_REJECTED.of(
               "one of its networks, secrets or configs no longer exists"));
     }
-    if (repeatsOneTimeWork(state, service, previous)) {
+    if (CompletedRuns.isOneTime(state, service, previous)) {
       return Optional.of(ReasonCode.ROLLBACK_REJECTED.of("its one-time task would run again"));
+    }
+    ServiceSpec current = state.spec(service.id()).orElseThrow();
+    if (!previous.image().equals(current.image())
+        && ImageConsent.overridesDefaults(state, service.id(), current)) {
+      return Optional.of(
+          ReasonCode.ROLLBACK_REJECTED.of("the new image may have changed the service's data"));
     }
     if (!AbandonedVolumes.ofRollback(state, service, previous).isEmpty()) {
       return Optional.of(ReasonCode.ROLLBACK_ABANDONS_VOLUME.of());
@@ -105,26 +107,6 @@ public final class RollbackController implements Controller<Id, RollbackControll
                 .findExceededCapacity(mutations)
                 .map(problem -> "it does not fit: " + problem))
         .map(problem -> ReasonCode.ROLLBACK_REJECTED.of(problem));
-  }
-
-  /**
-   * Returns whether the previous spec runs to completion, like a migration: another service awaits
-   * it, or all of its tasks ended on their own and one of them succeeded.
-   */
-  private static boolean repeatsOneTimeWork(
-      ClusterState state, Service service, ServiceSpec previous) {
-    if (previous.restart().condition() == RestartPolicy.Condition.ANY) {
-      return false;
-    }
-    Set<Id> revisions = RolloutAttempts.equivalentRevisions(state, service.id(), previous);
-    List<Task> runs =
-        state
-            .tasksOfService(service.id())
-            .filter(task -> revisions.contains(task.revision()) && task.wasAttempted())
-            .toList();
-    return OneTimeWork.isPerformedBy(state, service.id())
-        || (runs.stream().allMatch(RestartRule::terminatedOnItsOwn)
-            && runs.stream().anyMatch(task -> task.state() == TaskState.COMPLETE));
   }
 
   private static Optional<UpdateStatus> failedUpdate(Service service) {

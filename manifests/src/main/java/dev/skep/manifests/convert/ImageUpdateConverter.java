@@ -6,7 +6,7 @@ import dev.skep.api.model.ImageUpdateSpec.Mode;
 import dev.skep.api.model.ImageUpdateSpec.Window;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
-import dev.skep.api.state.VolumeUse;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.value.CronSchedule;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
@@ -91,8 +91,9 @@ record ImageUpdateConverter(Fields services) {
     if (intervals.isEmpty()) {
       return Optional.empty();
     }
-    // A rollback cannot undo what a new version has done to its data.
-    boolean hasData = group.values().stream().anyMatch(VolumeUse::pinsVolumes);
+    // A rollback cannot undo what a new version has done to its data. Only the cluster knows the
+    // volumes of an image, so it checks again with ImageConsent.
+    boolean hasData = group.values().stream().anyMatch(spec -> TaskData.of(spec).isKept());
     ImageUpdateSpec defaults =
         ImageUpdateSpec.every(Collections.min(intervals))
             .withMode(hasData ? Mode.NOTIFY : Mode.UPDATE);
@@ -155,7 +156,8 @@ record ImageUpdateConverter(Fields services) {
           default -> defaults.mode();
         },
         duration(fields, "min_age", fields.text("min_age", "0s"), Duration.ZERO),
-        fields.inner("window").map(ImageUpdateConverter::window).orElse(null));
+        fields.inner("window").map(ImageUpdateConverter::window).orElse(null),
+        fields.text("mode").equals("update"));
   }
 
   private static Window window(Fields window) {

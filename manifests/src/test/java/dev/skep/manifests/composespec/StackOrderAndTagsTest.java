@@ -120,7 +120,8 @@ class StackOrderAndTagsTest {
             Duration.ofDays(1),
             Mode.UPDATE,
             Duration.ofDays(2),
-            new ImageUpdateSpec.Window("0 2 * * *", "UTC", Duration.ofHours(3)));
+            new ImageUpdateSpec.Window("0 2 * * *", "UTC", Duration.ofHours(3)),
+            false);
     assertThat(List.of("s_web", "s_worker", "s_web-pre-start-1"))
         .allMatch(name -> expected.equals(requireNonNull(services.get(name)).imageUpdate()));
     assertThat(requireNonNull(services.get("s_worker")).update().onFailure())

@@ -325,7 +325,8 @@ final class ServiceHandlers {
                     request.imageAuth(image(desired)),
                     rollback
                         ? Optional.empty()
-                        : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))
+                        : Optional.of(state -> current -> toUpdatedSpec(state, desired, current)),
+                    ServiceCodec.isFromFile(desired)))
         .thenApply(ServiceHandlers::toTree)
         .thenApply(warnings ->
             DockerResponse.ok(new JsonObjectBuilder().put("Warnings", warnings).build()));

@@ -166,6 +166,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer, standbyCopies);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private volatile boolean holdsStarts;
+  private volatile boolean runsJobs;
   private volatile String daemonVersion = VERSION;
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
@@ -498,6 +499,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     brokenImages.add(image);
   }
 
+  /** Makes the tasks of jobs run until {@link #completeRunningTasks}. */
+  void runJobs() {
+    runsJobs = true;
+  }
+
   /** Keeps new tasks from starting, or starts those that have waited. */
   void holdStarts(boolean hold) {
     holdsStarts = hold;
@@ -702,6 +708,9 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     if (task.desired() == TaskState.COMPLETE
         && store.state().spec(task.service()).filter(InMemoryManager::completes).isPresent()) {
       return Optional.of(report(task, TaskState.COMPLETE, "finished", ""));
+    } else if (task.desired() == TaskState.COMPLETE && runsJobs) {
+      return Optional.of(report(task, TaskState.RUNNING, "started", ""))
+          .filter(_ -> task.state() != TaskState.RUNNING);
     } else if (task.desired().isAfter(TaskState.RUNNING)) {
       return Optional.of(report(task, TaskState.SHUTDOWN, "shutdown", ""));
     } else if (holdsStarts
@@ -731,7 +740,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Returns a container status that uses the task ID as the container ID. */
   private static Task.ContainerStatus container(Task task) {
-    return new Task.ContainerStatus(task.id().toString(), 1, 0);
+    return Objects.requireNonNullElse(
+        task.status().container(), new Task.ContainerStatus(task.id().toString(), 1, 0));
   }
 
   void commit(Mutation... mutations) {

@@ -88,6 +88,7 @@ final class OperationInvariant implements Invariant {
         pendingEffects.remove(commit.committed().transaction());
     if (effect != null) {
       effect.accept(expected);
+      RepeatedWorkCheck.check(commit, expected);
     }
     boolean relevant = effect != null;
     for (Change change : commit.committed().changes()) {

@@ -72,6 +72,7 @@ public final class ComposePaths {
           Map.entry("dependencies", "depends_on"),
           Map.entry("stackDependencies", "x-skep.depends_on"),
           Map.entry("imageUpdate", "x-skep.image_update"),
+          Map.entry("imageUpdate.overData", "x-skep.image_update.mode"),
           Map.entry("routes", "x-skep.routes"),
           Map.entry("job", "triggers.schedule"),
           Map.entry("job.manual", "triggers.manual"),

@@ -103,14 +103,21 @@ public final class ServiceCodec {
                         ? DEFAULTS.update()
                         : current.imageUpdate().withDefaultAction(DEFAULTS.update()))
                 .withImageUpdate(current.imageUpdate()));
-    // Clients that edit the spec that they have read, such as 'docker service scale', send back its
-    // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
-    if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
+    if (isFromFile(tree) && read.replicas().isPresent()) {
       read = read.keepAutoscaledReplicas(current);
     }
     ContainerSpec updated = read.task().container().withLocalBuild(task.container().localBuild());
     return read.withTask(read.task().withContainer(updated))
         .withPorts(PortOptions.restore(read.endpoint().ports(), current.endpoint().ports()));
+  }
+
+  /**
+   * Returns whether a client has built a spec from a file, as {@code docker stack deploy} does.
+   * Clients that edit the spec that they have read, such as {@code docker service scale}, send back
+   * its runtime.
+   */
+  public static boolean isFromFile(Mapping tree) {
+    return tree.at("TaskTemplate").at("Runtime").text().isEmpty();
   }
 
   /**

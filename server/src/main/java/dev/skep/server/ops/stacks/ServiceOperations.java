@@ -1,10 +1,13 @@
 package dev.skep.server.ops.stacks;
 
 import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Consent;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.images.HeldImages;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
@@ -298,21 +301,24 @@ public final class ServiceOperations {
     return submit(
             change,
             auth,
-            ImpactReview.withEligibilityCheck(
-                (state, request) -> ServiceAdmission.create(state, request, spec.apply(state))))
+            ImpactReview.withEligibilityCheck((state, request) ->
+                HeldImages.keep(
+                    state, spec.apply(state), it -> ServiceAdmission.create(state, request, it))))
         .thenApply(result ->
             new Created(ChangeRequest.createdId(result, Kind.SERVICE), messages(change, result)));
   }
 
   /**
-   * Returns the policy violations of a committed change, and overridden image settings. Other
-   * advice is omitted, so that the responses to ordinary requests equal Swarm's.
+   * Returns the policy violations of a committed change, and held or overridden image updates.
+   * Other advice is omitted, so that the responses to ordinary requests equal Swarm's.
    */
   private static List<String> messages(ChangeRequest change, SubmitResult result) {
     return Stream.of(
             change.violations(result.admitted()).map(Problem::message),
             result.admitted().warnings().stream()
-                .filter(warning -> warning.reason() == ChangeRisk.IMAGE_UPDATE_FORCED)
+                .filter(warning ->
+                    warning.reason() == ChangeRisk.IMAGE_UPDATE_FORCED
+                        || warning.reason() == ChangeRisk.IMAGE_UPDATE_HELD)
                 .map(AdmissionWarning::message))
         .flatMap(Function.identity())
         .toList();
@@ -323,13 +329,15 @@ public final class ServiceOperations {
    * needs consent is rejected, because the Docker API cannot give it.
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
+   * @param fromFile whether the client has built the spec from a file instead of editing it
    * @return the warnings for the client
    */
   public CompletionStage<List<String>> replace(
       String ref,
       long version,
       ImageAuth auth,
-      Optional<Function<ClusterState, ServiceEdit>> edit) {
+      Optional<Function<ClusterState, ServiceEdit>> edit,
+      boolean fromFile) {
     ChangeRequest change =
         authorizer
             .changeStacks()
@@ -337,8 +345,8 @@ public final class ServiceOperations {
                 needed -> edit.isPresent() ? updateAdvice(needed) : rollbackAdvice(ref, needed));
     CompletionStage<AdmissionFunction> admission =
         edit.isPresent()
-            ? CompletableFuture.completedStage((state, request) ->
-                ServiceAdmission.updateOrTouch(state, request, ref, edit.get().apply(state)))
+            ? CompletableFuture.completedStage(
+                (state, request) -> replace(state, request, ref, edit.get().apply(state), fromFile))
             : imageCheck.addTo(
                 change, (state, request) -> ServiceAdmission.rollback(state, request, ref));
     return admission
@@ -353,6 +361,15 @@ public final class ServiceOperations {
                   return replacement.evaluate(state, request);
                 })))
         .thenApply(result -> messages(change, result));
+  }
+
+  private static AdmittedRequest replace(
+      ClusterState state, Request request, String ref, ServiceEdit edit, boolean fromFile) {
+    Function<ServiceSpec, AdmittedRequest> admission =
+        spec -> ServiceAdmission.updateOrTouch(state, request, ref, _ -> spec);
+    ServiceSpec desired =
+        edit.applyTo(state.spec(ObjectLookup.service(state, ref).id()).orElseThrow());
+    return fromFile ? HeldImages.keep(state, desired, admission) : admission.apply(desired);
   }
 
   private static String updateAdvice(Consent needed) {

@@ -13,6 +13,7 @@ import dev.skep.api.model.TagStatus;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.compose.ComposeValues;
@@ -100,7 +101,9 @@ public final class ServiceViews {
                         group.describeWait(status.digest(), health.now())));
     return "%s, checked every %s%s"
         .formatted(
-            spec.imageUpdate().mode().name().toLowerCase(Locale.ROOT),
+            ImageConsent.overridesDefaults(health.state(), service.id(), spec)
+                ? "notify"
+                : spec.imageUpdate().mode().name().toLowerCase(Locale.ROOT),
             ComposeValues.duration(spec.imageUpdate().interval()),
             TagGroup.findProblem(spec, status).or(() -> waiting).map("; "::concat).orElse(""));
   }
