@@ -135,7 +135,7 @@ final class VolumeOwnership {
         .filter(Claim::declared);
   }
 
-  /** The first slot stands for all, because two templates that collide also do so there. */
+  /** Checks only the first slot, because two templates that collide also do so there. */
   private static Stream<Claim> claimsOf(Id service, ServiceSpec spec) {
     String stack = Stack.nameIn(spec.labels());
     List<Mount> mounts = stack.isEmpty() ? List.of() : spec.task().container().mounts();
