@@ -3,6 +3,7 @@ package dev.skep.manifests;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.intent.UnsetValue;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
@@ -199,7 +200,7 @@ public final class ManifestReader {
     if (dialect.followsDockerCompose()) {
       ProjectMounts.warnAboutClientPaths(file, recorder.inputs().variables(), problems);
     }
-    DesiredStack stack = convert(declared.get(), file);
+    DesiredStack stack = convert(declared.get(), file).withUnsetValues(unsetValues(declared.get()));
     SupportCheck.check(
         dialect.appliesAllKeys() ? StackDependencySection.remove(file) : file,
         stack,
@@ -215,6 +216,24 @@ public final class ManifestReader {
             sortedProblems(),
             recorder.inputs(),
             sources());
+  }
+
+  private List<UnsetValue> unsetValues(Mapping declared) {
+    Namespace namespace = new Namespace(options.stack());
+    Mapping file = files.restoreInlineContent(JobSection.fromServices(declared));
+    return problems
+        .incomplete()
+        .in(
+            file,
+            (section, key) ->
+                switch (section) {
+                  case "services", "jobs" -> namespace.serviceName(key, dialect);
+                  case "secrets", "configs" ->
+                      NameRules.toFileName(
+                          namespace.nameOf(
+                              key, new Fields(file, new Problems()).within(section).within(key)));
+                  default -> "";
+                });
   }
 
   private Map<String, Position> definitions(Mapping file) {

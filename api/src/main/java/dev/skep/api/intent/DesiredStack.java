@@ -15,6 +15,7 @@ import java.util.List;
  * @param networks the networks that the services attach to
  * @param secrets the secrets that the services refer to
  * @param configs the configs that the services refer to
+ * @param unsetValues the values in the files whose variables are not set
  */
 @Withers
 public record DesiredStack(
@@ -23,13 +24,26 @@ public record DesiredStack(
     List<ServiceSpec> services,
     List<DesiredNetwork> networks,
     List<DesiredPayload> secrets,
-    List<DesiredPayload> configs)
+    List<DesiredPayload> configs,
+    List<UnsetValue> unsetValues)
     implements DesiredObject, DesiredStackBuilder.With {
   public DesiredStack {
     services = List.copyOf(services);
     networks = List.copyOf(networks);
     secrets = List.copyOf(secrets);
     configs = List.copyOf(configs);
+    unsetValues = List.copyOf(unsetValues);
+  }
+
+  /** Creates a stack that lacks no variables. */
+  public DesiredStack(
+      String name,
+      String manifest,
+      List<ServiceSpec> services,
+      List<DesiredNetwork> networks,
+      List<DesiredPayload> secrets,
+      List<DesiredPayload> configs) {
+    this(name, manifest, services, networks, secrets, configs, List.of());
   }
 
   @Override

@@ -89,7 +89,7 @@ record IncludeResolver(Loader loader, IntSupplier envFileNumbers, Problems probl
   private Map<String, String> readEnvFile(Tree file, FileContext context, Environment environment) {
     String path = context.absolute(file.text());
     try {
-      return DotEnv.parse(
+      return DotEnv.parseVariables(
           context.readEnvFile(path),
           environment,
           warning -> problems.report(new Problem(Problem.Severity.WARNING, path, 0, 0, warning)));

@@ -50,6 +50,31 @@ public interface Environment {
     };
   }
 
+  /**
+   * Returns the name under which an env file repeats the value of a variable that it has built from
+   * an unset one. As a variable of its own, the mark is recorded and sent like any other input.
+   */
+  static String incompleteMark(String name) {
+    return "incomplete:" + name;
+  }
+
+  /** Returns whether an env file has built the value of a variable from one that is not set. */
+  default boolean isIncomplete(String name) {
+    Optional<String> marked = lookup(incompleteMark(name));
+    return marked.isPresent() && marked.equals(lookup(name));
+  }
+
+  /** Returns a view that reports each {@linkplain #isIncomplete incomplete} variable it returns. */
+  default Environment reportingIncomplete(Consumer<String> names) {
+    return name -> {
+      Optional<String> value = lookup(name);
+      if (value.isPresent() && isIncomplete(name)) {
+        names.accept(name);
+      }
+      return value;
+    };
+  }
+
   /** Returns an environment that uses the fallback for variables that this one does not set. */
   default Environment or(Environment fallback) {
     return name -> lookup(name).or(() -> fallback.lookup(name));

@@ -2,9 +2,11 @@ package dev.skep.manifests.interpolate;
 
 import dev.skep.api.intent.Problem;
 import dev.skep.api.intent.Problem.Severity;
+import dev.skep.api.intent.UnsetValue.Origin;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.values.InvalidValueException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +50,7 @@ public final class DotEnv {
   private final Environment environment;
   private final BiConsumer<Integer, String> warnings;
   private final SequencedMap<String, String> variables = new LinkedHashMap<>();
+  private final Map<String, Origin> incomplete = new HashMap<>();
   private long characters = 0;
   private int offset = 0;
   private int line = 1;
@@ -71,21 +74,63 @@ public final class DotEnv {
   public static SequencedMap<String, String> parse(
       String text, Environment environment, Consumer<String> warnings)
       throws InvalidValueException {
+    return read(text, environment, warnings).variables;
+  }
+
+  /**
+   * Like {@link #parse(String, Environment, Consumer)}, for a container's environment.
+   *
+   * @param onIncomplete receives each entry that lacks the content of an unset variable
+   */
+  public static SequencedMap<String, String> parse(
+      String text,
+      Environment environment,
+      Consumer<String> warnings,
+      BiConsumer<String, Origin> onIncomplete)
+      throws InvalidValueException {
+    DotEnv file = read(text, environment, warnings);
+    file.incomplete.forEach(onIncomplete);
+    return file.variables;
+  }
+
+  /**
+   * Like {@link #parse(String, Environment, Consumer)}, for the variables of interpolation. The
+   * result includes the {@linkplain Environment#incompleteMark marks} of incomplete values.
+   */
+  public static Map<String, String> parseVariables(
+      String text, Environment environment, Consumer<String> warnings)
+      throws InvalidValueException {
+    return read(text, environment, warnings).withMarks();
+  }
+
+  private static DotEnv read(String text, Environment environment, Consumer<String> warnings)
+      throws InvalidValueException {
     DotEnv file =
         new DotEnv(
             text, environment, (line, warning) -> warnings.accept("line " + line + ": " + warning));
     try {
-      return file.parseStatements();
+      file.parseStatements();
+      return file;
     } catch (InvalidValueException e) {
       throw new InvalidValueException("line " + file.line + ": " + e.problem());
     }
+  }
+
+  private Map<String, String> withMarks() {
+    Map<String, String> all = new HashMap<>(variables);
+    variables.forEach((name, value) -> {
+      if (incomplete.get(name) == Origin.ENV_FILE) {
+        all.put(Environment.incompleteMark(name), value);
+      }
+    });
+    return all;
   }
 
   /**
    * Parses an env file, and reports its problems at their lines.
    *
    * @param name the file name for the problems
-   * @return the variables, which are empty after an error
+   * @return the variables and their marks, which are empty after an error
    */
   static Map<String, String> parse(
       String name, String text, Environment environment, Consumer<Problem> problems) {
@@ -96,18 +141,18 @@ public final class DotEnv {
             (line, warning) ->
                 problems.accept(new Problem(Severity.WARNING, name, line, 1, warning)));
     try {
-      return file.parseStatements();
+      file.parseStatements();
+      return file.withMarks();
     } catch (InvalidValueException e) {
       problems.accept(new Problem(Severity.ERROR, name, file.line, 1, e.problem()));
       return Map.of();
     }
   }
 
-  private SequencedMap<String, String> parseStatements() throws InvalidValueException {
+  private void parseStatements() throws InvalidValueException {
     while (findStatement()) {
       parseStatement();
     }
-    return variables;
   }
 
   /**
@@ -141,8 +186,9 @@ public final class DotEnv {
     }
     offset = name.end();
     if (name.group(2) == null) {
-      environment.lookup(name.group(1)).ifPresent(value -> variables.put(name.group(1), value));
+      inherit(name.group(1));
     } else {
+      incomplete.remove(name.group(1));
       String value = value(name.group(1));
       characters += value.length();
       variables.put(name.group(1), value);
@@ -220,18 +266,40 @@ public final class DotEnv {
     };
   }
 
+  private void inherit(String name) {
+    environment
+        .reportingIncomplete(_ -> incomplete.put(name, Origin.ENV_FILE))
+        .lookup(name)
+        .ifPresent(value -> variables.put(name, value));
+    if (!variables.containsKey(name)) {
+      incomplete.put(name, Origin.PASS_THROUGH);
+    }
+  }
+
+  /** Looks up a variable for the value of another, which is incomplete if that one is. */
+  private Optional<String> lookup(String name, String other) {
+    Optional<String> outer =
+        environment.reportingIncomplete(_ -> incomplete.put(name, Origin.ENV_FILE)).lookup(other);
+    if (outer.isEmpty() && incomplete.get(other) == Origin.ENV_FILE) {
+      incomplete.put(name, Origin.ENV_FILE);
+    }
+    return outer.or(() -> Optional.ofNullable(variables.get(other)));
+  }
+
   /** The warning omits the unset variable, whose name is often part of a password. */
   private String interpolate(String name, String value) throws InvalidValueException {
     return Template.substitute(
         value,
-        environment.or(other -> Optional.ofNullable(variables.get(other))),
+        other -> lookup(name, other),
         Dialect.COMPOSE_SPEC,
         MAX_CHARACTERS - characters,
-        _ ->
-            warnings.accept(
-                line,
-                ("the value of %s refers to a variable that is not set, which becomes an empty"
-                        + " string. For a literal dollar sign, use $$ or single quotes")
-                    .formatted(name)));
+        _ -> {
+          incomplete.put(name, Origin.ENV_FILE);
+          warnings.accept(
+              line,
+              ("the value of %s refers to a variable that is not set, which becomes an empty"
+                      + " string. For a literal dollar sign, use $$ or single quotes")
+                  .formatted(name));
+        });
   }
 }

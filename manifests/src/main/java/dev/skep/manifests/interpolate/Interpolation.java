@@ -1,5 +1,6 @@
 package dev.skep.manifests.interpolate;
 
+import dev.skep.api.intent.UnsetValue;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -133,7 +134,8 @@ public final class Interpolation {
       after =
           Template.substitute(
               before,
-              variables,
+              variables.reportingIncomplete(name ->
+                  problems.incomplete().add(scalar.position(), name, UnsetValue.Origin.ENV_FILE)),
               dialect,
               MAX_CHARACTERS - characters,
               name -> problems.unsetVariable(scalar.position(), name, dialect));

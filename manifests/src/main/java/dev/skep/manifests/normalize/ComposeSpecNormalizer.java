@@ -1,6 +1,7 @@
 package dev.skep.manifests.normalize;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.intent.UnsetValue;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -67,7 +68,12 @@ final class ComposeSpecNormalizer {
     if (source.equals("content")) {
       return Optional.of(Bytes.utf8(value.text()));
     }
-    return context.variables().lookup(value.text()).map(Bytes::utf8);
+    return context
+        .variables()
+        .reportingIncomplete(
+            name -> problems.incomplete().add(value.position(), name, UnsetValue.Origin.ENV_FILE))
+        .lookup(value.text())
+        .map(Bytes::utf8);
   }
 
   /**

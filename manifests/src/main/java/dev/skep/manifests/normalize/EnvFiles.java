@@ -1,5 +1,6 @@
 package dev.skep.manifests.normalize;
 
+import dev.skep.api.intent.UnsetValue.Origin;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -140,11 +142,13 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
       throws InvalidValueException {
     Consumer<String> warnings =
         warning -> problems.warningOnce(at, "env file " + path + ", " + warning);
+    BiConsumer<String, Origin> incomplete =
+        (name, origin) -> problems.incomplete().addEnvFileEntry(at, name, origin);
     if (format == Format.COMPOSE) {
-      return DotEnv.parse(text, known, warnings);
+      return DotEnv.parse(text, known, warnings, incomplete);
     }
     if (format == Format.UNSPECIFIED && dialect.followsDockerCompose()) {
-      return readUnambiguous(text, known);
+      return readUnambiguous(text, known, incomplete);
     }
     EnvFile file = dialect.decodesLikeDockerCli() ? EnvFile.parse(text) : parseLeniently(text);
     if (format == Format.UNSPECIFIED && !dialect.decodesLikeDockerCli()) {
@@ -152,11 +156,12 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
           .forEach((difference, line) ->
               warnings.accept("line " + line + ": " + difference.message() + COMPOSE_FORMAT_HINT));
     }
-    return values(file);
+    return values(file, incomplete);
   }
 
   /** Returns the variables of a file, provided that both formats give the same ones. */
-  private Map<String, String> readUnambiguous(String text, Environment known)
+  private Map<String, String> readUnambiguous(
+      String text, Environment known, BiConsumer<String, Origin> incomplete)
       throws InvalidValueException {
     EnvFile file = parseLeniently(text);
     Map<String, String> compose;
@@ -167,7 +172,7 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
           "%s. docker compose cannot read this file; to take its values literally, as docker stack does, add 'x-skep: {%s: raw}' %s"
               .formatted(e.problem(), FORMAT, FORMAT_LOCATION));
     }
-    Map<String, String> raw = values(file);
+    Map<String, String> raw = values(file, incomplete);
     if (raw.equals(compose)) {
       return raw;
     }
@@ -185,14 +190,20 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
             .formatted(line, FORMAT, FORMAT_LOCATION));
   }
 
-  private Map<String, String> values(EnvFile file) {
+  private Map<String, String> values(EnvFile file, BiConsumer<String, Origin> incomplete) {
     Map<String, String> values = new LinkedHashMap<>();
     for (EnvFile.Line line : file.lines()) {
       line.value()
           .filter(value -> !dialect.decodesLikeDockerCli() || !value.isEmpty())
-          .or(() -> context.variables().lookup(line.name()))
+          .or(() ->
+              context
+                  .variables()
+                  .reportingIncomplete(name -> incomplete.accept(name, Origin.ENV_FILE))
+                  .lookup(line.name()))
           .or(line::value)
-          .ifPresent(value -> values.put(line.name(), value));
+          .ifPresentOrElse(
+              value -> values.put(line.name(), value),
+              () -> incomplete.accept(line.name(), Origin.PASS_THROUGH));
     }
     return values;
   }

@@ -1,5 +1,6 @@
 package dev.skep.manifests.normalize;
 
+import dev.skep.api.intent.UnsetValue;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
@@ -7,6 +8,7 @@ import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.tree.Dialect;
+import dev.skep.manifests.tree.IncompleteValues;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,11 +27,13 @@ final class ServiceEnvironment {
   private final FileContext context;
   private final Dialect dialect;
   private final EnvFiles reader;
+  private final IncompleteValues incomplete;
 
   ServiceEnvironment(FileContext context, Dialect dialect, Problems problems) {
     this.context = context;
     this.dialect = dialect;
     reader = new EnvFiles(context, dialect, problems);
+    incomplete = problems.incomplete();
   }
 
   /**
@@ -66,6 +70,8 @@ final class ServiceEnvironment {
     return inherits
         ? context
             .variables()
+            .reportingIncomplete(
+                _ -> incomplete.add(value.position(), name, UnsetValue.Origin.ENV_FILE))
             .lookup(name)
             .<Tree>map(text -> Scalar.text(value.position(), text))
             .orElse(value)

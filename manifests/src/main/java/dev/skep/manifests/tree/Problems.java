@@ -2,6 +2,7 @@ package dev.skep.manifests.tree;
 
 import dev.skep.api.intent.Problem;
 import dev.skep.api.intent.Problem.Severity;
+import dev.skep.api.intent.UnsetValue;
 import dev.skep.api.wire.json.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,6 +25,7 @@ public final class Problems {
   private final Set<Position> errorPositions = new HashSet<>();
   private final Set<String> reportedWarnings = new HashSet<>();
   private final UnsetVariables unset = new UnsetVariables();
+  private final IncompleteValues incomplete = new IncompleteValues();
   private final boolean deploys;
   private boolean overflowed = false;
 
@@ -84,6 +86,12 @@ public final class Problems {
   /** Records that a value refers to a variable that is not set. All of them become one problem. */
   public void unsetVariable(Position at, String name, Dialect dialect) {
     unset.add(at, name, dialect);
+    incomplete.add(at, name, UnsetValue.Origin.REFERENCE);
+  }
+
+  /** Returns the record of the values that lack a variable, which only the cluster can judge. */
+  public IncompleteValues incomplete() {
+    return incomplete;
   }
 
   /** Adds problems that were collected separately. */

@@ -400,7 +400,7 @@ public final class ManifestFiles {
     for (String file : envFiles) {
       try {
         variables.putAll(
-            DotEnv.parse(
+            DotEnv.parseVariables(
                 Source.decode(file, read(file, invocation)).text(),
                 name ->
                     Optional.ofNullable(invocation.environment().get(name))

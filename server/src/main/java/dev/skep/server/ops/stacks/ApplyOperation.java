@@ -14,6 +14,7 @@ import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.registry.StagedLogins;
+import dev.skep.admission.stack.EmptiedValues;
 import dev.skep.admission.stack.FileListWarnings;
 import dev.skep.admission.stack.OpenedPortWarnings;
 import dev.skep.api.Bytes;
@@ -299,6 +300,7 @@ public record ApplyOperation(
       StagedPayloads contents,
       Predicate<String> isDisabled) {
     AdmittedRequest applied = ApplySetAdmission.apply(state, request, desired, contents, options);
+    EmptiedValues.check(state, desired.stacks(), applied.changes());
     // A dry run is how a pipeline previews a commit.
     boolean manual =
         !dryRun && state.gitSources().noneMatch(source -> source.isActor(change.actor()));
