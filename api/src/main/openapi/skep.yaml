@@ -4183,6 +4183,12 @@ components:
           description: For a stack, the time after which it is removed together with the volumes that it
             created, at most 365 days. If it is 0, an expiring stack is renewed for its previous time, and
             any other stack is permanent.
+        sources:
+          type: array
+          items:
+            $ref: '#/components/schemas/ApplyRequestSource'
+          description: The files and directories that the user specified. Pruning deletes only the objects
+            that came from them.
     ApplyRequestFile:
       description: A manifest file.
       type: object
@@ -4219,6 +4225,19 @@ components:
         content:
           type: string
           description: The file content, encoded in base64 (RFC 4648).
+    ApplyRequestSource:
+      description: A file or directory that the user specified.
+      type: object
+      required: [path, location]
+      properties:
+        path:
+          type: string
+          description: The absolute path on the client.
+        location:
+          type: string
+          description: 'An identifier that is the same wherever the project is checked out: the host and
+            path of its Git repository followed by the path in it, as in `example.com/acme/shop.git/deploy`,
+            or else an absolute path.'
     ApplySetDeleteRequest:
       description: A request to delete objects that were created by an apply set. For nodes and the cluster,
         only the labels that the apply set owns are removed.

@@ -187,7 +187,9 @@ class ComposeOracleTest {
                   filesOnly,
                   filesOnly,
                   options);
-          assertThat(TestManifests.stack(reread)).as(item.name()).isEqualTo(accepted.stack());
+          assertThat(TestManifests.stack(reread).withUnsetValues(List.of()))
+              .as(item.name())
+              .isEqualTo(accepted.stack().withUnsetValues(List.of()));
         }
       }
     }

@@ -97,7 +97,7 @@ class RoundTripTest {
     return ManifestReader.read(
                 List.of(source), environment, files, options(directory).withoutManifest())
             instanceof ReadResult.Accepted accepted
-        ? Optional.of(accepted.stack())
+        ? Optional.of(accepted.stack().withUnsetValues(List.of()))
         : Optional.empty();
   }
 

@@ -23,6 +23,7 @@ import java.util.Set;
  *     their specs are unchanged
  * @param ttl the time after which the stack expires, or empty to keep its lifetime. The constructor
  *     rejects a value that is out of range or is combined with an apply set.
+ * @param provenance where the manifests of an apply set come from
  */
 public record ApplyOptions(
     Optional<String> set,
@@ -30,7 +31,8 @@ public record ApplyOptions(
     List<String> files,
     Set<ObjectName> transferred,
     boolean retry,
-    Optional<Duration> ttl) {
+    Optional<Duration> ttl,
+    Provenance provenance) {
   /** Maximum number of file names to record. Additional names are dropped. */
   private static final int MAX_FILES = 20;
 
@@ -63,12 +65,17 @@ public record ApplyOptions(
       List<String> files,
       Set<ObjectName> transferred,
       boolean retry) {
-    this(set, prune, files, transferred, retry, Optional.empty());
+    this(set, prune, files, transferred, retry, Optional.empty(), Provenance.UNKNOWN);
   }
 
   /** Returns a copy with the given time to live. */
   public ApplyOptions withTtl(Duration newTtl) {
-    return new ApplyOptions(set, prune, files, transferred, retry, Optional.of(newTtl));
+    return new ApplyOptions(set, prune, files, transferred, retry, Optional.of(newTtl), provenance);
+  }
+
+  /** Returns a copy for manifests that come from the given files. */
+  public ApplyOptions withProvenance(Provenance newProvenance) {
+    return new ApplyOptions(set, prune, files, transferred, retry, ttl, newProvenance);
   }
 
   /** Creates options that move no object between apply sets, and retry nothing. */

@@ -23,6 +23,7 @@ import dev.skep.admission.service.StandbyCheck;
 import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
+import dev.skep.api.Id;
 import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
@@ -49,15 +50,19 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.ResourceReferences;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.volume.AbandonedVolumes;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Admission rules for applying and deleting a set of manifests. Dependencies are applied first, so
@@ -108,7 +113,7 @@ public final class ApplySetAdmission {
           .apply(staged, options.ttl());
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
-    set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
+    set.ifPresent(admission -> admission.finishMembers(desired, options));
     PayloadRollout.afterApply(state, tx);
     AbandonedVolumes.ofRenames(state, tx.servicesAfter(state))
         .forEach(loss -> tx.warn(AdmissionWarning.of(loss)));
@@ -192,14 +197,44 @@ public final class ApplySetAdmission {
     };
   }
 
-  private void prune() {
+  /**
+   * Prunes the members that the manifests no longer define, and records the origins of the rest.
+   */
+  private void finishMembers(DesiredObjects desired, ApplyOptions options) {
+    Map<Id, ObjectName> defined = new HashMap<>();
+    Map<ObjectName, Id> written = new HashMap<>();
+    tx.written().forEach(resource -> written.put(ObjectName.of(resource), resource.id()));
+    for (ObjectName name : desired.names()) {
+      find(name)
+          .map(Resource::id)
+          .or(() -> Optional.ofNullable(written.get(name)))
+          .ifPresent(id -> defined.put(id, name));
+    }
+    boolean isChosenSet =
+        !members.name().equals(ApplySet.DEFAULT_NAME)
+            || GitSource.isSourceActor(tx.request().requester());
+    PruneScope scope =
+        new PruneScope(state, members.previous(), defined, options.provenance(), isChosenSet);
+    if (options.prune()) {
+      prune(scope);
+    }
+    if (state.featureLevel() >= FeatureLevel.SOURCE_LOCATIONS) {
+      members.recordOrigins(scope);
+    }
+  }
+
+  private void prune(PruneScope scope) {
+    Map<Boolean, List<ApplySet.Member>> byScope =
+        members.unmentioned().stream().collect(Collectors.partitioningBy(scope::covers));
+    List<ApplySet.Member> foreign = byScope.getOrDefault(false, List.of());
+    members.warnAboutUnpruned(foreign.stream().filter(scope::isInDoubt).toList());
     List<Resource> obsolete =
-        members.unmentioned().stream()
+        byScope.getOrDefault(true, List.of()).stream()
             .flatMap(member -> state.resource(member.kind(), member.object()).stream())
             .toList();
     obsolete.stream().filter(this::outlivesPruning).forEach(members::drop);
     List<Resource> pruned = obsolete.stream().filter(it -> !outlivesPruning(it)).toList();
-    members.warnIfNothingRemains(pruned);
+    members.warnIfNothingRemains(pruned, foreign);
     removeAll(pruned);
     FloatingAddressRules.warnAboutPruning(state, tx);
   }
@@ -293,8 +328,10 @@ public final class ApplySetAdmission {
   private void write(EventReason reason) {
     members.checkSize();
     members.warnAboutAdoptions();
+    // Recording where unchanged objects come from is not worth an event.
+    boolean hasEffect = !tx.changesNothing() || members.hasChanged();
     Optional<ApplySet> set = members.write();
-    if (set.isPresent() && !tx.changesNothing()) {
+    if (set.isPresent() && hasEffect) {
       long changed = tx.changes().stream().filter(ObjectChange::isChange).count();
       tx.event(
           set.get(), reason, changed + (changed == 1 ? " object changed" : " objects changed"));

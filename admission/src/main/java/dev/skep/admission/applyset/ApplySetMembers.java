@@ -13,6 +13,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.util.ArrayList;
@@ -34,6 +35,9 @@ import java.util.stream.Collectors;
 final class ApplySetMembers {
   /** Maximum length of a list of names in a message, in characters. */
   private static final int MAX_NAMES_LENGTH = 200;
+
+  /** Maximum total length of the origins, so that a large set still fits into a transaction. */
+  private static final int MAX_ORIGIN_CHARACTERS = Store.MAX_TRANSACTION_BYTES / 8;
 
   private static final Comparator<Key> ORDER =
       Comparator.comparing(Key::kind).thenComparing(Key::object);
@@ -194,15 +198,60 @@ final class ApplySetMembers {
         .toList();
   }
 
+  /** Returns the members before this request. */
+  List<Member> previous() {
+    return before.map(ApplySet::members).orElse(List.of());
+  }
+
+  /** Records where each member comes from. */
+  void recordOrigins(PruneScope scope) {
+    long characters =
+        after.values().stream()
+            .flatMap(member -> scope.originOf(member).stream())
+            .mapToLong(origin -> origin.location().length())
+            .sum();
+    after.replaceAll((_, member) ->
+        member.withOrigin(
+            scope.originOf(member).filter(_ -> characters <= MAX_ORIGIN_CHARACTERS).orElse(null)));
+  }
+
+  /** Returns whether the request changes the members, apart from their origins. */
+  boolean hasChanged() {
+    return !shrunk.isEmpty() || !withoutOrigins(previous()).equals(withoutOrigins(after.values()));
+  }
+
+  private static List<Member> withoutOrigins(Collection<Member> members) {
+    return members.stream().map(member -> member.withOrigin(null)).toList();
+  }
+
+  /** Reports the members that are not pruned, although they might belong to the request's files. */
+  void warnAboutUnpruned(List<Member> kept) {
+    String names =
+        kept.stream()
+            .flatMap(member -> state.resource(member.kind(), member.object()).stream())
+            .map(resource -> resource.kind().displayName() + " " + resource.meta().name())
+            .sorted()
+            .collect(Collectors.joining(", "));
+    if (!names.isEmpty()) {
+      String warning =
+          "pruning keeps %s, which may have been applied from other files; to delete such an object, run 'skep delete STACK', or 'skep get KIND NAME -o yaml | skep delete --set %s -f -'"
+              .formatted(Strings.truncate(names, MAX_NAMES_LENGTH), name);
+      tx.warn(new AdmissionWarning(ChangeRisk.NO_EFFECT, warning, false));
+    }
+  }
+
   /**
-   * Requires confirmation if pruning removes all of the set's stacks, or all of its members. This
-   * usually means that the request has the wrong files or the wrong set.
+   * Requires confirmation if pruning removes all of the source's stacks, or all of its members.
+   * This usually means that the request has the wrong files or the wrong set.
+   *
+   * @param foreign the members that came from other sources
    */
-  void warnIfNothingRemains(List<Resource> pruned) {
+  void warnIfNothingRemains(List<Resource> pruned, List<Member> foreign) {
+    Set<Key> ignored = foreign.stream().map(ApplySetMembers::key).collect(Collectors.toSet());
     List<Resource> current =
         before.stream()
             .flatMap(set -> set.members().stream())
-            .filter(member -> !member.pendingDeletion())
+            .filter(member -> !member.pendingDeletion() && !ignored.contains(key(member)))
             .flatMap(member -> state.resource(member.kind(), member.object()).stream())
             .filter(resource -> !(resource instanceof Stack stack && stack.isRemoving()))
             .toList();

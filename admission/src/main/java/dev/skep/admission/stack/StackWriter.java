@@ -127,7 +127,8 @@ final class StackWriter {
             history(next),
             null,
             pruned(next, pruned),
-            expiry.orElse(null));
+            expiry.orElse(null),
+            existing.filter(it -> !it.isRemoving()).map(Stack::source).orElse(""));
     if (existing.isEmpty()) {
       tx.create(stack);
     } else if (isUnchanged(stack)) {

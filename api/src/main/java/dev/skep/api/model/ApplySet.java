@@ -1,12 +1,15 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SourceLocation;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the objects that a set of manifests created, so that they can be pruned when they are
@@ -39,6 +42,24 @@ public record ApplySet(Metadata meta, List<Member> members)
   }
 
   /**
+   * The file that defines a member.
+   *
+   * @param source the {@linkplain SourceLocation location} of the file or directory that was
+   *     applied
+   * @param file the path of the file in that directory, or empty if the source is the file itself
+   */
+  public record Origin(String source, String file) {
+    public Origin {
+      file = Immutable.string(file);
+    }
+
+    /** Returns the location of the file. */
+    public String location() {
+      return SourceLocation.resolve(source, file);
+    }
+  }
+
+  /**
    * An object that an apply set owns.
    *
    * @param kind the object's kind, which is the stored kind of a manifest kind
@@ -46,12 +67,23 @@ public record ApplySet(Metadata meta, List<Member> members)
    * @param fields the owned fields of a node or the cluster, each either {@code labels.KEY} or the
    *     name of a spec field; empty if the apply set owns the entire object
    * @param pendingDeletion whether the object will be deleted as soon as it is no longer in use
+   * @param origin the file that last defined the object, or null if it is not known
    */
   @Withers
-  public record Member(Kind kind, Id object, List<String> fields, boolean pendingDeletion)
+  public record Member(
+      Kind kind,
+      Id object,
+      List<String> fields,
+      boolean pendingDeletion,
+      @SinceLevel(3) @Nullable Origin origin)
       implements ApplySetMemberBuilder.With {
     public Member {
       fields = Immutable.list(fields);
+    }
+
+    /** Creates a member whose origin is not known. */
+    public Member(Kind kind, Id object, List<String> fields, boolean pendingDeletion) {
+      this(kind, object, fields, pendingDeletion, null);
     }
 
     /**

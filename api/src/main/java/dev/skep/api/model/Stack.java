@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param pruned the resources that are no longer in the files; each is deleted once it is unused,
  *     and may already have been deleted
  * @param expiry the stack's lifetime, or null if the stack is permanent
+ * @param source the {@linkplain dev.skep.api.value.SourceLocation location} of the project that
+ *     last changed the stack, or empty if it is not known
  */
 @Withers
 public record Stack(
@@ -36,7 +39,8 @@ public record Stack(
     List<Revision> revisions,
     @Nullable Instant removingSince,
     List<PrunedResource> pruned,
-    @Nullable StackExpiry expiry)
+    @Nullable StackExpiry expiry,
+    @SinceLevel(3) String source)
     implements Resource, StackBuilder.With {
   /** The label that Docker's tools use to identify a stack's resources. */
   public static final String NAMESPACE_LABEL = "com.docker.stack.namespace";
@@ -53,6 +57,7 @@ public record Stack(
   public Stack {
     revisions = Immutable.list(revisions);
     pruned = Immutable.list(pruned);
+    source = Immutable.string(source);
   }
 
   /** Returns the name of the stack that an object's labels assign it to, or an empty string. */
@@ -62,7 +67,7 @@ public record Stack(
 
   /** Creates a permanent stack that is not being removed and has no pruned resources. */
   public static Stack of(Metadata meta, String manifest, List<Revision> revisions) {
-    return new Stack(meta, manifest, revisions, null, List.of(), null);
+    return new Stack(meta, manifest, revisions, null, List.of(), null, "");
   }
 
   /**

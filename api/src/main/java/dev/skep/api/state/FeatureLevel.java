@@ -48,6 +48,9 @@ public final class FeatureLevel {
   /** The level from which a restart of skepd extends the leases of singletons. */
   public static final int RESTART_LEASES = 2;
 
+  /** The level from which stacks and the members of apply sets record where their files are. */
+  public static final int SOURCE_LOCATIONS = 3;
+
   /** The level from which a Git sync can name the volumes that it abandons. */
   public static final int SYNC_ABANDONS_VOLUMES = 3;
 

@@ -59,7 +59,7 @@ class PruneControllerTest {
             List.of(),
             Stack.RevisionStatus.INITIAL);
     return new Stack(
-        Metadata.of(SHOP, "shop", Map.of()), "", List.of(revision), null, pruned, null);
+        Metadata.of(SHOP, "shop", Map.of()), "", List.of(revision), null, pruned, null, "");
   }
 
   private static Network network(Map<String, String> labels) {

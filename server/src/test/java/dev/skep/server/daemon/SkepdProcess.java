@@ -187,7 +187,8 @@ final class SkepdProcess implements AutoCloseable {
             "",
             List.of(),
             Map.of(),
-            0),
+            0,
+            List.of()),
         ChangeReport.class);
   }
 

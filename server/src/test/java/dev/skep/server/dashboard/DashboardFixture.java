@@ -344,7 +344,8 @@ final class DashboardFixture implements AutoCloseable {
                 "",
                 List.of(),
                 Map.of(),
-                0));
+                0,
+                List.of()));
   }
 
   /**

@@ -792,6 +792,25 @@ class CliGitTest {
   }
 
   @Test
+  void commitThatDropsAVariableDoesNotEmptyItsValue() {
+    repository.write("shop/.env", "PASSWORD=hunter2\n");
+    repository
+        .write(
+            "shop/stack.yml",
+            "services: {db: {image: 'db:1', environment: {KEY: '${PASSWORD}'}, deploy: {update_config: {monitor: 10ms}}}}")
+        .push("Add a database");
+    follow("prod", "--interval=1s");
+    long revision = service("shop_db").number();
+
+    String commit = repository.write("shop/.env", "OTHER=1\n").push("Drop the password");
+
+    assertThat(waitFor("prod", commit).err())
+        .contains("variable PASSWORD is not set")
+        .doesNotContain("hunter2");
+    assertThat(service("shop_db").number()).isEqualTo(revision);
+  }
+
+  @Test
   void severalReasonsForForceDoNotDisplaceTheRemedy() {
     String stack =
         "volumes: {%1$s: {}}\nservices: {db: {image: 'db:1', volumes: ['%1$s:/data'],"

@@ -227,18 +227,21 @@ class CliPlansTest {
   }
 
   @Test
-  void pruningEveryStackRequiresForce() {
+  void pruningEveryStackRequiresForce() throws IOException {
+    Files.delete(directory.resolve("cluster/shop/stack.yml"));
     assertRequiresForce(
         "--prune would remove every stack of set default (shop)",
         "apply",
         "--prune",
         "-f",
-        "cluster/nodes.yml");
+        "cluster");
   }
 
   @Test
-  void prunedStackCanBeListedRestoredAndPurged() {
-    cli.runOk("apply", "--prune", "--force", "-f", "cluster/nodes.yml");
+  void prunedStackCanBeListedRestoredAndPurged() throws IOException {
+    Files.delete(directory.resolve("cluster/shop/stack.yml"));
+    cli.runOk("apply", "--prune", "--force", "-f", "cluster");
+    writeStack("node.labels.zone == a");
     Polling.until(() -> cli.manager().store().state().stackByName("shop").isEmpty());
     assertThat(cli.runOk("stack", "ls", "--removed")).containsPattern("shop +1 +0 .* 7 days\n");
 

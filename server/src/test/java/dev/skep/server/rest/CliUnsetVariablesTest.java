@@ -63,7 +63,7 @@ class CliUnsetVariablesTest {
         "services: {web: {image: web, ports: ['${SECRET}:80']}}",
         "services: {web: {image: web, volumes: ['/srv/${SECRET}/files:/data:ro']}}",
         "services: {web: {image: web, deploy: {labels: ['key=${OTHER:-${SECRET}}']}}}",
-        "{services: {web: {image: web, volumes: ['d:/d']}}, volumes: {d: {name: 'd${SECRET}'}}}",
+        "{services: {web: {image: web, volumes: ['data:/d']}}, volumes: {data: {name: 'data${SECRET}'}}}",
         "{services: {web: {image: web, configs: [c]}}, configs: {c: {content: 'key=${SECRET}'}}}",
         "jobs: {report: {image: web, environment: {KEY: '${SECRET}'}, triggers: {manual: true}}}"
       })

@@ -121,7 +121,8 @@ class NativeApiTest {
             "",
             List.of(),
             Map.of(),
-            0),
+            0,
+            List.of()),
         ChangeReport.class);
   }
 
@@ -262,7 +263,7 @@ class NativeApiTest {
       value = {
         "PUT | /backup?test=1 | use either test=true or test=false",
         "PUT | /backup?test | use either test=true or test=false",
-        "DELETE | /volumes/a?nodes=b&force=true | 'nodes'; this route accepts all, force,",
+        "DELETE | /volumes/a?nodes=b&force=true | 'nodes'; this route accepts abandonVolume, all, force,",
         "DELETE | /volumes/a?node=b&node=c | specify the query parameter 'node' only once",
         "POST | /stacks/shop?test=true | unknown query parameter 'test'",
         "POST | /stacks/shop?dryRun=true | \"dryRun\": true in the request body",
@@ -366,7 +367,8 @@ class NativeApiTest {
                     "",
                     List.of(),
                     Map.of(),
-                    0)));
+                    0,
+                    List.of())));
     assertThat(error.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
     assertThat(error.error().problems())
         .anySatisfy(problem -> {

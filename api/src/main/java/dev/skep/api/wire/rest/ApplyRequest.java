@@ -40,6 +40,8 @@ import java.util.Map;
  * @param ttlSeconds for a stack, the time after which it is removed together with the volumes that
  *     it created, at most 365 days. If it is 0, an expiring stack is renewed for its previous time,
  *     and any other stack is permanent.
+ * @param sources the files and directories that the user specified. Pruning deletes only the
+ *     objects that came from them.
  */
 public record ApplyRequest(
     List<File> files,
@@ -58,7 +60,8 @@ public record ApplyRequest(
     String resolveImage,
     List<RegistryView.Login> logins,
     Map<String, String> builtImages,
-    long ttlSeconds) {
+    long ttlSeconds,
+    List<Source> sources) {
   public ApplyRequest {
     files = Immutable.list(files);
     directory = Immutable.string(directory);
@@ -71,6 +74,22 @@ public record ApplyRequest(
     resolveImage = Immutable.string(resolveImage);
     logins = Immutable.list(logins);
     builtImages = WireDefaults.map(builtImages);
+    sources = Immutable.list(sources);
+  }
+
+  /**
+   * A file or directory that the user specified.
+   *
+   * @param path (required) the absolute path on the client
+   * @param location (required) an identifier that is the same wherever the project is checked out:
+   *     the host and path of its Git repository followed by the path in it, as in {@code
+   *     example.com/acme/shop.git/deploy}, or else an absolute path
+   */
+  public record Source(String path, String location) {
+    public Source {
+      path = Immutable.string(path);
+      location = Immutable.string(location);
+    }
   }
 
   /**

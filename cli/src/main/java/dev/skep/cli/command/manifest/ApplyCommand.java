@@ -50,7 +50,7 @@ public final class ApplyCommand extends ClientCommand {
   @Option(
       names = "--prune",
       description =
-          "Delete resources of the apply set that were removed from the files (always on for a"
+          "Delete resources of the apply set that came from these files and are no longer in them (always on for a"
               + " single stack, unless --no-prune is set)")
   private boolean prune;
 

@@ -4,6 +4,7 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ManifestReader;
@@ -203,6 +204,15 @@ public final class ManifestFiles {
       cachedFiles = List.copyOf(collected);
     }
     return cachedFiles;
+  }
+
+  /** Returns the specified files and directories with their locations. */
+  List<ApplyRequest.Source> sources(Invocation invocation) {
+    return files.stream()
+        .map(file -> absolute(file, invocation).normalize())
+        .distinct()
+        .map(path -> new ApplyRequest.Source(ClientPaths.toUnix(path), Checkouts.locationOf(path)))
+        .toList();
   }
 
   /**

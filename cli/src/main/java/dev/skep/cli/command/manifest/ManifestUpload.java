@@ -2,12 +2,14 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ApplySetDeleteRequest;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.client.DaemonClient;
@@ -215,7 +217,7 @@ public final class ManifestUpload {
 
   private Tree post(DaemonClient daemon, String path, boolean dryRun, boolean prune) {
     try {
-      return daemon.post(path, request(dryRun, prune));
+      return postWithSources(daemon, path, dryRun, prune);
     } catch (DaemonException e) {
       if (!e.hasCode(ErrorResponse.INVALID_MANIFEST)) {
         throw e;
@@ -225,7 +227,21 @@ public final class ManifestUpload {
     }
   }
 
-  private ApplyRequest request(boolean dryRun, boolean prune) {
+  /** During an upgrade, the manager can be too old to accept sources, which it could not store. */
+  private Tree postWithSources(DaemonClient daemon, String path, boolean dryRun, boolean prune) {
+    try {
+      return daemon.post(path, request(dryRun, prune, manifest.sources(invocation)));
+    } catch (DaemonException e) {
+      if (!e.hasCode(ErrorResponse.INVALID)
+          || daemon.get("/cluster/version", ClusterVersionView.class).featureLevel()
+              >= FeatureLevel.SOURCE_LOCATIONS) {
+        throw e;
+      }
+      return daemon.post(path, request(dryRun, prune, List.of()));
+    }
+  }
+
+  private ApplyRequest request(boolean dryRun, boolean prune, List<ApplyRequest.Source> sources) {
     Inputs inputs = readResult.inputs();
     List<ApplyRequest.ReferencedFile> referenced = new ArrayList<>();
     inputs
@@ -259,7 +275,8 @@ public final class ManifestUpload {
                 .forImages(images(), invocation.err())
             : List.of(),
         builds.map(ServiceBuilds::references).orElse(Map.of()),
-        ttl.toSeconds());
+        ttl.toSeconds(),
+        sources);
   }
 
   private Stream<String> images() {

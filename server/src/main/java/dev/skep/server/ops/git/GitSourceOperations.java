@@ -249,8 +249,7 @@ public final class GitSourceOperations {
                       cluster.store().state(), source, Set.copyOf(accepted.state().names())));
       return GitSourceViews.redact(
           Futures.await(
-              ApplyOperation.ofSource(
-                      change, images, spec, accepted.inputs(), transferred, false, true)
+              ApplyOperation.ofSource(change, images, spec, accepted, transferred, false, true)
                   .apply(accepted, _ -> UnaryOperator.identity())),
           authorizer.redaction());
     });

@@ -193,7 +193,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
                 change,
                 images,
                 source.spec(),
-                accepted.inputs(),
+                accepted,
                 transferred,
                 sync.attempt().isRequested(),
                 false)
@@ -302,7 +302,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       return new DriftReport(state, source)
           .of(
               ApplyOperation.ofSource(
-                      change, images, source.spec(), accepted.inputs(), Set.of(), false, true)
+                      change, images, source.spec(), accepted, Set.of(), false, true)
                   .compare(state, accepted));
     } catch (OperationException | RejectedException e) {
       String problem =

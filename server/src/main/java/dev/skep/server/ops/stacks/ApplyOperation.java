@@ -17,6 +17,7 @@ import dev.skep.admission.registry.StagedLogins;
 import dev.skep.admission.stack.EmptiedValues;
 import dev.skep.admission.stack.FileListWarnings;
 import dev.skep.admission.stack.OpenedPortWarnings;
+import dev.skep.admission.stack.ProjectCheck;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;
@@ -65,6 +66,7 @@ import java.util.stream.Stream;
  * admission and commits the result. The server parses the manifests again because it never trusts
  * the client's validation.
  *
+ * @param projects the project of each stack, by the stack's name
  * @param comparesFiles whether to warn if a stack was last applied from other files
  * @param followsSwarm whether the files were written for {@code docker stack}, where a port cannot
  *     have an address and an external volume can be missing
@@ -76,6 +78,7 @@ public record ApplyOperation(
     ApplyOptions options,
     ResolveImageMode mode,
     BuiltImages builds,
+    Map<String, ProjectCheck.Project> projects,
     boolean comparesFiles,
     boolean followsSwarm,
     boolean dryRun) {
@@ -102,14 +105,19 @@ public record ApplyOperation(
     if (files.ttlSeconds() != 0) {
       options = options.withTtl(Duration.ofSeconds(files.ttlSeconds()));
     }
+    ApplySources sources =
+        isSet
+            ? ApplySources.ofSet(change.cluster().store().state(), change.set(), files, accepted)
+            : ApplySources.ofStack(files, accepted);
     BuiltImages builds = new BuiltImages(accepted.builders().keySet(), files.builtImages());
     return new ApplyOperation(
             change,
             images,
             logins,
-            options,
+            options.withProvenance(sources.provenance()),
             mode(files.resolveImage()),
             builds,
+            sources.projects(),
             !files.strict() && !files.stackDeploy(),
             files.strict() || files.stackDeploy(),
             files.dryRun())
@@ -121,7 +129,6 @@ public record ApplyOperation(
   /**
    * Creates an operation with the settings of a Git source.
    *
-   * @param inputs what the manifests have read
    * @param transferred the objects that move to or from another source
    * @param retry whether to retry the rollouts that have stopped
    */
@@ -129,17 +136,19 @@ public record ApplyOperation(
       ChangeRequest change,
       ImageLookup images,
       GitSourceSpec spec,
-      Inputs inputs,
+      ReadResult.Accepted manifests,
       Set<ObjectName> transferred,
       boolean retry,
       boolean dryRun) {
     List<String> files =
         Stream.concat(
                 Stream.of(spec.path().isEmpty() ? "." : spec.path()),
-                inputs.dotEnvFiles().stream().map(SourceManifests::relativize))
+                manifests.inputs().dotEnvFiles().stream().map(SourceManifests::relativize))
             .toList();
+    ApplySources sources = ApplySources.ofSync(change.cluster().store().state(), spec, manifests);
     ApplyOptions options =
-        new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred, retry);
+        new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred, retry)
+            .withProvenance(sources.provenance());
     return new ApplyOperation(
         change,
         images,
@@ -147,6 +156,7 @@ public record ApplyOperation(
         options,
         mode(spec.resolveImage()),
         BuiltImages.NONE,
+        sources.projects(),
         false,
         false,
         dryRun);
@@ -299,7 +309,12 @@ public record ApplyOperation(
       DesiredObjects desired,
       StagedPayloads contents,
       Predicate<String> isDisabled) {
-    AdmittedRequest applied = ApplySetAdmission.apply(state, request, desired, contents, options);
+    AdmittedRequest applied =
+        ProjectCheck.review(
+            state,
+            ApplySetAdmission.apply(state, request, desired, contents, options),
+            desired.stacks(),
+            projects);
     EmptiedValues.check(state, desired.stacks(), applied.changes());
     // A dry run is how a pipeline previews a commit.
     boolean manual =
