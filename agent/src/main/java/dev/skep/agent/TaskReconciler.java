@@ -392,7 +392,9 @@ final class TaskReconciler {
   }
 
   private String holdReason(AssignedTask task) {
-    String reason = task.pinned() ? pinnedHoldReason.apply(task) : "";
+    // A task that resumes without a manager has had its volumes to itself before.
+    boolean succeeds = task.inheritsVolumes() && !record.isResuming();
+    String reason = task.pinned() || succeeds ? pinnedHoldReason.apply(task) : "";
     if (reason.isEmpty()) {
       reason = taskExecutor.holdReason(task);
     }

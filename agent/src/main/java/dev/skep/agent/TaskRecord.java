@@ -227,6 +227,11 @@ final class TaskRecord {
         && !assigned.oneTime();
   }
 
+  /** Returns whether the task is about to start again without a manager. */
+  synchronized boolean isResuming() {
+    return resuming;
+  }
+
   /** Returns whether the task uses a pinned volume. */
   synchronized boolean isPinned() {
     return assigned != null && assigned.pinned();

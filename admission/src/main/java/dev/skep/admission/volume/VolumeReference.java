@@ -10,8 +10,13 @@ import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DataMount;
+import dev.skep.api.state.SlotVolumes;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.Strings;
 import java.util.Collection;
 import java.util.List;
@@ -56,7 +61,7 @@ public final class VolumeReference {
     String service = owner.spec().name();
     String path = Strings.normalizePath(parts.group("path"));
     Optional<Integer> slot = Optional.ofNullable(parts.group("slot")).map(Integer::valueOf);
-    SortedMap<String, String> volumes = owner.volumesByPath(slot.orElse(1));
+    SortedMap<String, String> volumes = owner.volumesByPath(state, slot.orElse(1));
     String name = volumes.get(path);
     if (name == null) {
       throw new RejectedException(
@@ -65,7 +70,7 @@ public final class VolumeReference {
               question(volumes.keySet().stream().map(it -> service + ":" + it))));
     } else if (slot.isEmpty()
         && owner.spec().replicas().orElse(1) > 1
-        && !name.equals(owner.volumesByPath(2).get(path))) {
+        && !name.equals(owner.volumesByPath(state, 2).get(path))) {
       throw Rejection.invalid(
           "each replica of service %1$s has its own volume at %2$s; add the slot, as in %1$s.1:%2$s"
               .formatted(service, path));
@@ -86,7 +91,7 @@ public final class VolumeReference {
         ? similar
         : question(
             Owner.findActive(state, name).stream()
-                .flatMap(owner -> owner.volumesByPath(1).keySet().stream())
+                .flatMap(owner -> owner.volumesByPath(state, 1).keySet().stream())
                 .map(path -> name + ":" + path));
   }
 
@@ -134,11 +139,18 @@ public final class VolumeReference {
     }
 
     /** Returns the names of the local volumes of a slot, by their paths in the container. */
-    SortedMap<String, String> volumesByPath(int slot) {
+    SortedMap<String, String> volumesByPath(ClusterState state, int slot) {
       SortedMap<String, String> volumes = new TreeMap<>();
       for (Mount mount : spec.task().container().mounts()) {
         VolumeUse.nameOf(mount, id, spec, slot)
             .ifPresent(name -> volumes.put(Strings.normalizePath(mount.target()), name));
+      }
+      for (DataMount mount :
+          TaskData.of(state, id, spec).kept(DataMount.Storage.ANONYMOUS_VOLUME)) {
+        SlotVolumes.current(state, SlotVolumeName.ownerOf(spec.name(), id, SlotKey.numbered(slot)))
+            .stream()
+            .filter(volume -> SlotVolumes.nameOf(volume).isFor(mount.target()))
+            .forEach(volume -> volumes.put(mount.target(), volume.name()));
       }
       return volumes;
     }

@@ -3,7 +3,9 @@ package dev.skep.api.model;
 import dev.skep.api.Id;
 import dev.skep.api.SinceLevel;
 import dev.skep.api.value.Immutable;
+import dev.skep.api.value.SlotVolumeName;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +57,15 @@ public record VolumeInventory(
   /** Creates an inventory from names in any order, and truncates it if it is too large. */
   public static VolumeInventory of(Collection<String> local, Collection<String> nonLocal) {
     return new VolumeInventory(
-        local.stream().sorted().limit(MAX_NAMES).toList(),
+        local.stream()
+            // The leftovers of removed services must not displace the volumes that users have
+            // named.
+            .sorted(
+                Comparator.comparing((String it) -> SlotVolumeName.parse(it).isPresent())
+                    .thenComparing(it -> it))
+            .limit(MAX_NAMES)
+            .sorted()
+            .toList(),
         nonLocal.stream().sorted().limit(MAX_NAMES).toList(),
         Map.of(),
         Map.of(),

@@ -15,7 +15,9 @@ import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,12 +48,27 @@ public final class SlotVolumes {
     }
     return specOf(state, task).stream()
         .flatMap(spec ->
-            state
-                .slotVolumes(SlotVolumeName.ownerOf(spec.name(), task.service(), task.slotKey()))
-                .filter(volume -> volume.node() != null && isWanted(spec, nameOf(volume))))
+            current(state, SlotVolumeName.ownerOf(spec.name(), task.service(), task.slotKey()))
+                .stream()
+                .filter(volume -> isWanted(spec, nameOf(volume))))
         .filter(_ -> applyTo(state, task.service()))
-        .sorted(Comparator.comparing(Volume::name))
         .toList();
+  }
+
+  /**
+   * Returns a slot's bound volume for each path, sorted by name. A service that mounts an old one
+   * by its name binds that again, which does not return it to the slot.
+   *
+   * @param owner the {@linkplain SlotVolumeName#ownerOf key of the slot}
+   */
+  public static List<Volume> current(ClusterState state, String owner) {
+    Map<String, Volume> byMount = new TreeMap<>();
+    state
+        .slotVolumes(owner)
+        .filter(volume -> volume.node() != null)
+        .sorted(Comparator.comparingLong(Volume::lineage).thenComparing(Volume::name))
+        .forEach(volume -> byMount.putIfAbsent(nameOf(volume).mount(), volume));
+    return List.copyOf(byMount.values());
   }
 
   /** Returns the names of the existing volumes that an assigned task mounts. */
@@ -135,7 +152,8 @@ public final class SlotVolumes {
     return state
         .nodes()
         .flatMap(node -> originalsOn(state, node))
-        .filter(copy -> isLeftBehind(state, copy))
+        .filter(
+            copy -> !VolumeUse.isMounted(state, copy.name.toString()) && isLeftBehind(state, copy))
         .sorted(Comparator.comparing((Copy it) -> it.name.toString()))
         .toList();
   }
@@ -147,7 +165,7 @@ public final class SlotVolumes {
     if (volume.isEmpty()) {
       return holder.filter(task -> copy.name.wasCreatedBy(task.id())).isEmpty();
     }
-    return volume.get().node() == null
+    return !current(state, copy.name.owner()).contains(volume.get())
         || holder
             .filter(task -> task.state() == TaskState.RUNNING)
             .flatMap(task -> specOf(state, task).map(it -> TaskData.ofTasks(it, Stream.of(task))))

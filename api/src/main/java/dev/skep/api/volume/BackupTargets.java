@@ -8,6 +8,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.util.Comparator;
@@ -53,7 +54,8 @@ public final class BackupTargets {
                 .volumes()
                 .filter(Volume::isEstablished)
                 .map(Volume::name)
-                .filter(name -> Strings.matchesWildcard(entry, name))
+                .filter(
+                    name -> Strings.matchesWildcard(entry, name) && !SlotVolumes.isSlotVolume(name))
                 .sorted()
                 .toList();
     return matches.isEmpty() && !hasExpired(state, entry) ? Stream.of(entry) : matches.stream();

@@ -158,6 +158,21 @@ class SlotVolumeTest {
   }
 
   @Test
+  void oldVolumeThatIsBoundAgainDoesNotReturnToTheSlot() {
+    bind();
+    fixture.node("n2", Node.State.DOWN);
+    replace(false);
+    String own =
+        SlotVolumeName.of("db", next().service(), next().slotKey(), next().id(), "/data")
+            .toString();
+    list("n1", own);
+    fixture.reconcile(new SlotVolumeController(), fixture.node("n1").id());
+    fixture.put(stored().boundTo(fixture.node("n2")));
+
+    assertThat(SlotVolumes.of(fixture.state(), next())).map(Volume::name).containsExactly(own);
+  }
+
+  @Test
   void volumeStaysBoundWhileNoOtherNodeCanRunTheTask() {
     bind();
     fixture.node("n1", Node.Availability.DRAIN).node("n2", Node.State.DOWN);

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SlotVolumes;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -45,13 +47,17 @@ final class AcknowledgedWriteInvariant implements Invariant {
   /** The number of times that each node has been marked as down. */
   private final Map<Id, Integer> losses = new HashMap<>();
 
+  private final Map<Id, Assignment> assignments = new HashMap<>();
   private final Set<Id> acknowledged = new HashSet<>();
   private final Set<String> observed = new TreeSet<>();
 
   private record Place(String service, String slot, String path) {}
 
-  /** A task, the files that it writes to, and the losses of its node when it was acknowledged. */
-  private record Writer(Id task, Id node, Container container, SimVolume files, int losses) {}
+  /** The position of a task among all assignments, and the losses of its node at that time. */
+  private record Assignment(int order, int losses) {}
+
+  private record Writer(
+      Id task, Id node, Container container, SimVolume files, Assignment assignment) {}
 
   AcknowledgedWriteInvariant(SimWorld world) {
     this.world = world;
@@ -75,6 +81,11 @@ final class AcknowledgedWriteInvariant implements Invariant {
           && !before.isDown()
           && after.isDown()) {
         losses.merge(after.id(), 1, Integer::sum);
+      } else if (change instanceof Change.Updated(Task before, Task after)
+          && before.node() == null
+          && after.node() != null) {
+        assignments.put(
+            after.id(), new Assignment(assignments.size(), losses.getOrDefault(after.node(), 0)));
       }
     }
     for (SimHost host : world.hosts()) {
@@ -97,18 +108,21 @@ final class AcknowledgedWriteInvariant implements Invariant {
     String slot = task.slot() == 0 ? task.node().toString() : String.valueOf(task.slot());
     Place place = new Place(task.serviceName(), path.equals(OWN) ? slot : "", path);
     List<Writer> earlier = writers.computeIfAbsent(place, _ -> new ArrayList<>());
-    if (!earlier.isEmpty()) {
-      checkSuccession(state, place, earlier.getLast(), container, files);
+    Assignment assignment = Objects.requireNonNull(assignments.get(task.id()));
+    // A node that returns can report a task after its replacement has started.
+    int position =
+        (int) earlier.stream().filter(it -> it.assignment().order() < assignment.order()).count();
+    if (position > 0) {
+      checkSuccession(state, place, earlier.get(position - 1), container, files);
     }
-    earlier.add(
-        new Writer(task.id(), task.node(), container, files, losses.getOrDefault(task.node(), 0)));
+    earlier.add(position, new Writer(task.id(), task.node(), container, files, assignment));
   }
 
   private void checkSuccession(
       ClusterState state, Place place, Writer previous, Container next, SimVolume files) {
     boolean sameNode = previous.node().equals(next.task().node());
     boolean lost =
-        losses.getOrDefault(previous.node(), 0) > previous.losses()
+        losses.getOrDefault(previous.node(), 0) > previous.assignment().losses()
             || state.node(previous.node()).filter(node -> !node.isDown()).isEmpty();
     if (has(files, previous)) {
       observed.add(place.service() + (sameNode ? " stayed" : " traveled"));

@@ -183,7 +183,7 @@ final class AgentTask {
       transitionTo(TaskState.READY, "prepared", "");
       if (assigned.desired().isAfter(TaskState.READY)
           && watchdog.mayStart(assigned)
-          && !(assigned.pinned() && holdsPinned.test(assigned))
+          && !((assigned.pinned() || assigned.inheritsVolumes()) && holdsPinned.test(assigned))
           && hasBoundVolumes.getAsBoolean()
           && stampVolumes.getAsBoolean()) {
         transitionTo(TaskState.STARTING, "starting", "");

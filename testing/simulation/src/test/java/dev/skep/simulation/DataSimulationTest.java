@@ -36,6 +36,8 @@ class DataSimulationTest implements FeatureSimulation {
         "anonymous traveled",
         "global stayed",
         "named stayed",
+        "shared stayed",
+        "bind stayed",
         "copy named");
   }
 
@@ -47,6 +49,9 @@ class DataSimulationTest implements FeatureSimulation {
         service("anonymous", 1, volume("", OWN), SpecModifier.startFirst()),
         service("global", 1, declaresVolume).withMode(new ServiceSpec.Mode.Global()),
         service("named", 1, declaresVolume, volume("named", COMMON)),
+        service("shared", 2, volume("shared", COMMON), SpecModifier.startFirst())
+            .withSharesVolumes(true),
+        service("bind", 1, mount(Mount.of(Mount.Type.BIND, "/srv/data", COMMON, false))),
         service("cache", 1, volume("", "/cache"), DataSimulationTest::withDisposableCache));
   }
 
@@ -55,7 +60,11 @@ class DataSimulationTest implements FeatureSimulation {
   }
 
   private static SpecModifier volume(String source, String target) {
-    List<Mount> mounts = List.of(Mount.of(Mount.Type.VOLUME, source, target, false));
+    return mount(Mount.of(Mount.Type.VOLUME, source, target, false));
+  }
+
+  private static SpecModifier mount(Mount mount) {
+    List<Mount> mounts = List.of(mount);
     return spec ->
         spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts)));
   }
@@ -76,6 +85,7 @@ class DataSimulationTest implements FeatureSimulation {
     world.faultSettings().removesGuards = false;
     world.startWithoutOperators();
     moves.start();
+    world.hosts().forEach(host -> HostPathSimulationTest.inspect(world, host));
     services().forEach(spec -> world.submit(operations.create(spec)));
     while (world.eventQueue().millis() < FAULT_PHASE_DURATION) {
       world.runFor(world.random().between(500, 8_000));

@@ -56,7 +56,8 @@ class HostPathSimulationTest implements FeatureSimulation {
     return outcomes;
   }
 
-  private static void inspect(SimWorld world, SimHost host) {
+  /** Lets a host inspect the requested paths, now and periodically. */
+  static void inspect(SimWorld world, SimHost host) {
     if (host.hasSession()) {
       host.hostPaths().inspect(HostPathFindings.requestedPaths(world.consensus().state()));
     }

@@ -48,6 +48,10 @@ final class SimEngine {
   private final List<Id> stalledPulls = new ArrayList<>();
 
   private final TreeMap<String, SimVolume> volumes = new TreeMap<>();
+
+  /** The files of the host's directories that containers have mounted, by path. */
+  private final Map<String, SimVolume> directories = new HashMap<>();
+
   private VolumeInventory inventory = VolumeInventory.EMPTY;
   private Consumer<Id> listener = task -> {};
   private Runnable volumeListener = () -> {};
@@ -436,6 +440,12 @@ final class SimEngine {
                 .filter(it -> it.source().isEmpty())
                 .map(Mount::target))
         .forEach(path -> container.files.computeIfAbsent(path, _ -> new SimVolume("", "", 0)));
+    container.task.spec().container().mounts().stream()
+        .filter(mount -> mount.type() == Mount.Type.BIND)
+        .forEach(mount ->
+            container.files.put(
+                mount.target(),
+                directories.computeIfAbsent(mount.source(), path -> new SimVolume(path, "", 0))));
   }
 
   /** Returns the paths that a task's image declares with {@code VOLUME}. */
@@ -463,7 +473,7 @@ final class SimEngine {
             task.spec().container().mounts().stream().skip(1),
             SlotMounts.of(task, imageVolumesOf(task)).stream())
         .flatMap(mounts -> mounts)
-        .filter(mount -> !mount.source().isEmpty());
+        .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty());
   }
 
   private static Optional<Mount> mountOf(AssignedTask task) {

@@ -201,7 +201,13 @@ public record AssignedTask(
   public boolean writesToVolumeOf(AssignedTask other) {
     List<String> mounted = other.volumeNames(_ -> true).toList();
     return volumeNames(mount -> !mount.readOnly()).anyMatch(mounted::contains)
-        || writtenPaths().anyMatch(other.writtenPaths().toList()::contains);
+        || writtenPaths().anyMatch(other.writtenPaths().toList()::contains)
+        || (other.inheritsVolumes() && service.equals(other.service) && slot == other.slot);
+  }
+
+  /** Returns whether the task gets volumes to which an earlier task of its slot has written. */
+  public boolean inheritsVolumes() {
+    return slotStorage != null && !slotStorage.volumes().isEmpty();
   }
 
   private Stream<String> writtenPaths() {

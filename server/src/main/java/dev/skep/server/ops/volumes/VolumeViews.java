@@ -13,6 +13,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
@@ -108,6 +109,12 @@ public final class VolumeViews {
   }
 
   private void addUser(Task task) {
+    for (String name : SlotVolumes.mountedBy(state, task)) {
+      add(
+          mountedBy,
+          new Location(name, Objects.requireNonNull(task.node())),
+          VolumeLookup.serviceOf(state, task));
+    }
     for (VolumeUse use : VolumeUse.of(state, task)) {
       String service = VolumeLookup.serviceOf(state, task);
       if (task.node() != null) {
