@@ -1566,7 +1566,7 @@ paths:
       operationId: holdFinalization
       summary: Hold the automatic finalization
       description: |
-        Keeps the cluster from raising its feature level by itself. The hold can precede an upgrade, and ends when the
+        Keeps the cluster from raising its feature level automatically. The hold can precede an upgrade, and ends when the
         level is raised.
       responses:
         "200":

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * What the revisions of a stack requested from one of its services, compared with one spec of it.
+ * The specs of one service in the revisions of its stack, compared with a requested spec.
  *
  * @param entries one entry for each revision, oldest first
  */

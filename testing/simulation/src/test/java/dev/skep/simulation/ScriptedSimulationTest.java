@@ -47,6 +47,7 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
           Script::dependentWaitsWhenAFailedUpdateIsAppliedAgain,
           Script::pausedUpdateStaysPausedWhenItIsScaled,
           Script::rolledBackUpdateIsAttemptedAgain,
+          Script::rollbackSkipsACompletedJob,
           Script::abandonedReplacementIsReported,
           Script::evictionDoesNotAdvanceAnUpdate,
           Script::updateMovesTasksThatViolateNewConstraints,
@@ -129,6 +130,14 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
             () -> state().tasks().anyMatch(task -> task.revision().equals(requested)));
         awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
       }
+    }
+
+    void rollbackSkipsACompletedJob() {
+      SpecModifier job = SpecModifier.mode(new ServiceSpec.Mode.ReplicatedJob(1, 1));
+      deploy(web(job, image("migrate:1")));
+      deploy(web(job, image("migrate:2")));
+      commit(stacks.rollBack(STACK).orElseThrow());
+      await("the rollback converges", () -> outcome() == RolloutOutcome.CONVERGED);
     }
 
     void abandonedReplacementIsReported() {

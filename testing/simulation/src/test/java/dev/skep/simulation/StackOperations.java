@@ -222,7 +222,7 @@ final class StackOperations {
                 }));
   }
 
-  private Optional<Operation> rollBack(String name) {
+  Optional<Operation> rollBack(String name) {
     return Optional.of(
         Operation.stateDependent(
             "roll back stack " + name,

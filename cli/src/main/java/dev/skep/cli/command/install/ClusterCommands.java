@@ -102,7 +102,8 @@ public final class ClusterCommands extends CommandGroup {
 
     @Option(
         names = "--hold",
-        description = "Instead, keep the cluster from finalizing an upgrade by itself after a day")
+        description =
+            "Instead, keep the cluster from finalizing an upgrade automatically after a day")
     private boolean hold;
 
     @Option(names = "--resume", description = "Instead, end the hold, so that the day begins again")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ServiceRevision;
@@ -95,6 +96,16 @@ class AssignmentViewTest {
 
     assertThat(assignment(assign("db")).pinned()).isTrue();
     assertThat(assignment(assign("web")).pinned()).isFalse();
+  }
+
+  @Test
+  void taskWithDataAndNoDigestUsesTheLocalImage() {
+    create("db", SpecModifier.volume("data"));
+
+    assertThat(assignment(assign("db")).spec().container().engine().pull())
+        .isEqualTo(PullPolicy.MISSING);
+    assertThat(assignment(assign("web")).spec().container().engine().pull())
+        .isEqualTo(PullPolicy.DEFAULT);
   }
 
   @Test

@@ -127,6 +127,29 @@ class ImageUpdatesIT {
         .hasSizeBetween(TAGS, (int) (TAGS * intervals));
   }
 
+  @Test
+  void databaseKeepsItsImageUntilItIsNamed() throws IOException {
+    String stack =
+        """
+        x-fast: &fast {update_config: {monitor: 1s}}
+        services:
+          web: {image: '%s', deploy: *fast, environment: {TITLE: first}}
+          db: {image: '%s', deploy: *fast, ports: ['8083:80'], volumes: ['data:/data']}
+        volumes: {data: {}}
+        """
+            .formatted(cluster.image("notes/web"), cluster.image("notes/db"));
+    push("notes/web:latest", "skep-pause", 1);
+    push("notes/db:latest", "skep-web", 1);
+    apply("notes", stack);
+
+    push("notes/db:latest", "skep-web", 2);
+    apply("notes", stack.replace("first", "second"));
+    cluster.await("the first version", TIMEOUT, () -> get(8083).startsWith("web:1"));
+
+    skep(host, "image", "update", "notes_db").orThrow();
+    cluster.await("the second version", TIMEOUT, () -> get(8083).startsWith("web:2"));
+  }
+
   private String describe() {
     return skep(host, "describe", "service", "risky_web").stdout();
   }
