@@ -345,6 +345,10 @@ public final class EligibilityCheck {
         .unschedulable()
         .forEach(group -> reasons.putIfAbsent(group.tasks().getFirst().service(), group.reason()));
     placement.assignments().forEach(assignment -> reasons.remove(assignment.task().service()));
+    // A task that only waits for the volumes of its slot to follow it has a node.
+    placement.unschedulable().stream()
+        .filter(group -> group.obstacle() == Placement.Obstacle.VOLUME_IN_USE)
+        .forEach(group -> reasons.remove(group.tasks().getFirst().service()));
     return reasons.entrySet().stream()
         .filter(it ->
             probed.contains(it.getKey())

@@ -20,11 +20,14 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.SlotVolumeName;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import java.util.ArrayList;
@@ -92,6 +95,32 @@ class EligibilityCheckTest {
 
     assertThat(check(update(cluster, "db", SpecModifier.replicas(1))))
         .containsExactly("db running");
+  }
+
+  @Test
+  void taskWhoseAnonymousVolumeFollowsItHasANode() {
+    cluster.finalizeUpgrade();
+    cluster.service("db", 1, SpecModifier.volume("")).tasks("db", "1 running@a");
+    Task task = cluster.newestTask("db", 1);
+    String path =
+        cluster
+            .state()
+            .spec(task.service())
+            .orElseThrow()
+            .task()
+            .container()
+            .mounts()
+            .getFirst()
+            .target();
+    String name =
+        SlotVolumeName.of("db", task.service(), task.slotKey(), task.id(), path).toString();
+    Node node = cluster.node("a");
+    VolumeInventory inventory = VolumeInventory.of(List.of(name), List.of());
+    cluster.apply(new Mutation.DescribeNode(node.id(), node.description().withVolumes(inventory)));
+    cluster.put(Volume.bound(Metadata.of(Samples.id("data"), name, Map.of()), node));
+
+    assertThat(check(drain(cluster, "a"))).isEmpty();
+    assertThat(check(drain(cluster.node("b", Node.State.DOWN), "a"))).containsExactly("db running");
   }
 
   @Test
