@@ -151,8 +151,8 @@ public enum ReasonCode {
       "The task's anonymous volume could not follow it to another node. skep tries again.",
       "volume, node",
       "waiting for volume {volume}, which could not be moved from node {node}: {causes}; fix the"
-          + " cause, let the task run on that node again, or run 'skep volume release --force"
-          + " {volume}' to continue without its data"),
+          + " cause, or let the task run on that node again; as a last resort, run 'skep volume"
+          + " release --force {volume}' to continue without its data"),
   VOLUME_NODE_UNSUITABLE(
       Category.VOLUME_UNAVAILABLE,
       "The node that has the task's volume cannot run the task. `target` is a node to which the "
