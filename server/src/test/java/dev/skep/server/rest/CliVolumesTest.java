@@ -589,7 +589,7 @@ class CliVolumesTest {
         "service",
         "update",
         "-d",
-        "--force",
+        "--accept-risk",
         "--restart-delay=10ms",
         "--constraint-add=node.hostname==node-2",
         "--image=" + InMemoryManager.BROKEN_IMAGE,
