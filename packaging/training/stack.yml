@@ -22,7 +22,7 @@ services:
     secrets: [text]
     deploy: {replicas: 0, update_config: {monitor: 1ms}}
 volumes:
-  data:
+  data: {x-skep: {pin: false}} # The stand-in engine lists no volumes, so a pinned task would wait.
 configs:
   text: {file: ./stack.yml}
 secrets:
