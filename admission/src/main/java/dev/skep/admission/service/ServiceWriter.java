@@ -79,6 +79,9 @@ public final class ServiceWriter {
     ServiceRevision next = tx.createRevision(state, service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
+    if (replacesTasks) {
+      warn(tx, AnonymousVolumeWarnings.of(state, service.id(), spec));
+    }
     ReplacedFiles.warn(tx, current, spec);
     AbandonedVolumes.ofUpdate(state, service.id(), current, spec)
         .forEach(loss -> tx.warn(AdmissionWarning.of(loss)));

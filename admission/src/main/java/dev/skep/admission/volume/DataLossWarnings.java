@@ -6,11 +6,14 @@ import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
@@ -364,6 +367,9 @@ public final class DataLossWarnings {
   private static Optional<AdmissionWarning> ofNodeRemoval(
       ClusterState state, Node node, Volume volume) {
     String name = volume.name();
+    if (SlotVolumes.isSlotVolume(name) && !VolumeUse.isMounted(state, name)) {
+      return ofSlotVolume(state, node, volume);
+    }
     String loss =
         "After the removal, its tasks wait, and its data is lost unless the host joins again.";
     if (node.status().state() == Node.State.READY) {
@@ -385,6 +391,31 @@ public final class DataLossWarnings {
             "volume %s stays bound to node %s, so a service that mounts it later waits for that host"
                 .formatted(name, volume.hostname()),
             false));
+  }
+
+  /** A task does not wait for a removed node, so only a drain takes its anonymous volumes along. */
+  private static Optional<AdmissionWarning> ofSlotVolume(
+      ClusterState state, Node node, Volume volume) {
+    SlotVolumeName name = SlotVolumes.nameOf(volume);
+    return SlotVolumes.serviceOf(state, name)
+        .flatMap(service ->
+            name.slotKey()
+                .filter(slot -> !slot.isNode())
+                .map(slot ->
+                    !node.isDown()
+                        && state.tasksInSlot(service.id(), slot).anyMatch(Task::shouldRun)))
+        .flatMap(inUse ->
+            inUse
+                ? harm(
+                    "task %s.%s has data in volume %s on node %s."
+                        .formatted(name.service(), name.slot(), name, volume.hostname()),
+                    "To keep it, first run 'skep node drain %s'.".formatted(volume.hostname()),
+                    "After the removal, the task continues without that data.")
+                : Optional.of(
+                    new AdmissionWarning(
+                        ChangeRisk.VOLUME_ABANDONED,
+                        "volume %s stays on host %s".formatted(name, volume.hostname()),
+                        false)));
   }
 
   /** After an election, a node is neither ready nor down for some seconds, and has lost no data. */

@@ -19,6 +19,14 @@ record DrainProgress(String task, State state, String detail) {
   private static final Set<String> TERMINAL_STATES =
       Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
 
+  /** The waits of a replacement that end by themselves. */
+  private static final Set<ReasonCode> BRIEF_WAITS =
+      Set.of(
+          ReasonCode.QUOTA_IN_USE,
+          ReasonCode.PREDECESSOR_STOPPING,
+          ReasonCode.VOLUME_IN_USE,
+          ReasonCode.VOLUME_MOVING);
+
   /** The stages of a task's move. */
   enum State {
     /** The task is waiting for the moves of other replicas. */
@@ -166,10 +174,8 @@ record DrainProgress(String task, State state, String detail) {
   }
 
   private static boolean isUnschedulable(TaskView task) {
-    boolean awaitsStop =
-        task.waitReason() != null
-            && (task.waitReason().is(ReasonCode.QUOTA_IN_USE)
-                || task.waitReason().is(ReasonCode.PREDECESSOR_STOPPING));
-    return task.node().isEmpty() && !task.waitingOn().isEmpty() && !awaitsStop;
+    boolean proceeds =
+        task.waitReason() != null && BRIEF_WAITS.stream().anyMatch(task.waitReason()::is);
+    return task.node().isEmpty() && !task.waitingOn().isEmpty() && !proceeds;
   }
 }

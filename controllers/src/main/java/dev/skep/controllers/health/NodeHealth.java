@@ -167,6 +167,10 @@ final class NodeHealth {
       case PAUSE -> healthy(HealthReason.PAUSED, "the node accepts no new tasks", since);
       case DRAIN -> {
         long remaining = state.tasksOnNode(node.id()).filter(Task::occupiesNode).count();
+        if (remaining == 0
+            && state.volumes().anyMatch(it -> it.isRelocating() && node.id().equals(it.node()))) {
+          yield progressing(HealthReason.DRAINING, "waiting for volumes to move", since);
+        }
         yield remaining == 0
             ? healthy(HealthReason.DRAINED, "the node runs no tasks", since)
             : draining(node, remaining, since);

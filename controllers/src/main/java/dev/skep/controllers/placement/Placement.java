@@ -100,7 +100,12 @@ public record Placement(
    * @param limit the maximum number of tasks to assign
    */
   public static Placement of(ClusterState state, Instant now, int limit) {
-    return new SchedulingPass(state, now, limit).place();
+    return new SchedulingPass(state, now, limit, true).place();
+  }
+
+  /** Predicts where all unassigned tasks will run once the volumes of their slots have followed. */
+  public static Placement forecast(ClusterState state, Instant now) {
+    return new SchedulingPass(state, now, Integer.MAX_VALUE, false).place();
   }
 
   /** The mutable state of one scheduling pass. */
@@ -113,6 +118,7 @@ public record Placement(
     private final ClusterState state;
     private final Instant now;
     private final int limit;
+    private final boolean awaitsHandovers;
     private final VolumePlacement volumes;
     private final HostPathPlacement hostPaths;
     private final QuotaPlacement quotas;
@@ -125,7 +131,8 @@ public record Placement(
     /** The nodes that a joint placement has chosen, by task ID. */
     private final Map<Id, CandidateNode> planned = new HashMap<>();
 
-    SchedulingPass(ClusterState state, Instant now, int limit) {
+    SchedulingPass(ClusterState state, Instant now, int limit, boolean awaitsHandovers) {
+      this.awaitsHandovers = awaitsHandovers;
       this.state = state;
       this.now = now;
       this.model = new PlacementModel(state, now);
@@ -564,7 +571,9 @@ public record Placement(
     private void assign(
         Task task, CandidateNode node, List<String> names, TaskRequirements requirements) {
       SlotVolumeHandover.Outcome handover =
-          new SlotVolumeHandover(state, now, task).to(node.node());
+          awaitsHandovers
+              ? new SlotVolumeHandover(state, now, task).to(node.node())
+              : SlotVolumeHandover.Outcome.NOTHING;
       slotVolumes.addAll(handover.changed());
       SlotVolumeHandover.@Nullable Wait wait = handover.pending();
       // The tasks whose volumes are on their way must not all choose the same node.

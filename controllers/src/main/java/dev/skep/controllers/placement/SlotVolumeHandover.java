@@ -57,7 +57,7 @@ public final class SlotVolumeHandover {
    * @param pending why the task cannot be assigned yet, or null if it can
    */
   record Outcome(List<String> bound, List<Volume> changed, @Nullable Wait pending) {
-    private static final Outcome NOTHING = new Outcome(List.of(), List.of(), null);
+    static final Outcome NOTHING = new Outcome(List.of(), List.of(), null);
   }
 
   /**

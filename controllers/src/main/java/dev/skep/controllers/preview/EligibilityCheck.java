@@ -338,8 +338,7 @@ public final class EligibilityCheck {
         .flatMap(service -> after.service(service).stream())
         .forEach(service -> addPendingTasks(service, mutations));
 
-    Placement placement =
-        Placement.of(Speculation.apply(after, mutations, now).state(), now, Integer.MAX_VALUE);
+    Placement placement = Placement.forecast(Speculation.apply(after, mutations, now).state(), now);
     Map<Id, Reason> reasons = new HashMap<>();
     placement
         .unschedulable()

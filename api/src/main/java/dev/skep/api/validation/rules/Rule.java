@@ -19,6 +19,9 @@ public enum Rule {
       "'max_failure_ratio' must be between 0 and 1"),
   HEALTH_DURATION(
       "ContainerSpec: %s in HealthConfig cannot be less than 1ms", "'%2$s' must be at least 1ms"),
+  DATA_PATH("'x-skep.data' takes absolute paths in the container, such as /data, and not '%s'"),
+  DATA_NOT_SHAREABLE(
+      "'%s' cannot be shared, because no named volume or host path is mounted there; mount one, or declare the path as disposable"),
   READINESS_JOB("'readiness' applies only to long-running services, not to jobs"),
   READINESS_TEST(
       "a readiness check needs a 'test': a string, or a list with CMD or CMD-SHELL and a command"),

@@ -218,6 +218,7 @@ public final class ServiceRules {
         "mode.replicas",
         Rule.TRIGGERED_JOB_REPLICAS);
     new LifecycleRules(violations).check(spec);
+    DataRules.check(spec, violations);
     IsolationRules.check(spec, violations);
     StandbyRules.check(spec, violations);
   }

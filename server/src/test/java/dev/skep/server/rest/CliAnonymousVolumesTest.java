@@ -1,0 +1,107 @@
+package dev.skep.server.rest;
+
+import static dev.skep.server.rest.InMemoryManager.OTHER;
+import static dev.skep.server.rest.InMemoryManager.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Task;
+import dev.skep.api.value.SlotVolumeName;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.rest.CliFixture.CliResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the commands that concern an anonymous volume, which is on node-1 at first. */
+class CliAnonymousVolumesTest {
+  private static final byte[] ROWS = FakeVolumeStore.archive("rows", _ -> {});
+
+  @TempDir private Path directory;
+  private CliFixture cli;
+  private InMemoryManager manager;
+  private LeaderTaskRunner mover;
+  private String volume = "";
+
+  @BeforeEach
+  void start() {
+    cli = new CliFixture(directory);
+    manager = cli.manager();
+    mover = manager.run(manager.moves());
+    run(0, "node update --availability pause node-2");
+    run(0, "service create --name=db --mount=dst=/data db:1");
+    run(0, "node update --availability active node-2");
+    Task task = manager.store().state().tasks().findFirst().orElseThrow();
+    volume = SlotVolumeName.of("db", task.service(), task.slotKey(), task.id(), "/data").toString();
+    manager.volumes(SELF).put(volume, ROWS);
+    Polling.until(() -> manager.store().state().volumeByName(volume).isPresent());
+  }
+
+  @AfterEach
+  void stop() {
+    mover.close();
+    cli.close();
+  }
+
+  private CliResult run(int code, String line) {
+    CliResult result = cli.skep(line.split(" ", -1));
+    assertThat(result.code()).as(result.out() + result.err()).isEqualTo(code);
+    return result;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"node drain node-1", "node drain --move-volumes node-1"})
+  void drainEndsWhenTheTaskRunsWithItsData(String command) {
+    assertThat(run(0, command).out()).contains("db.1: moved to node-2");
+
+    assertThat(manager.volumes(OTHER).get(volume)).isEqualTo(ROWS);
+    assertThat(run(0, "describe volume db:/data").out()).contains(volume, "node-2");
+  }
+
+  @Test
+  void newConstraintTakesTheDataAlong() {
+    run(0, "service update --constraint-add node.hostname==node-2 db");
+
+    assertThat(manager.volumes(OTHER).get(volume)).isEqualTo(ROWS);
+  }
+
+  @Test
+  void removalOfTheNodeMustNameTheVolume() {
+    run(0, "node drain node-1");
+    run(0, "node update --availability active node-1");
+
+    assertThat(cli.skep("node", "rm", "--force", "node-2").err())
+        .contains("skep node drain node-2", "--abandon-volume " + volume);
+  }
+
+  @Test
+  void namedVolumeInItsPlaceNamesTheOldData() {
+    CliResult update = run(0, "service update --mount-add=src=fresh,dst=/data db");
+
+    assertThat(update.err()).contains("remains in volume " + volume);
+    assertThat(cli.skep("status").out()).contains("continued without its data in volume " + volume);
+  }
+
+  @Test
+  void volumeInUseCannotBeDeleted() {
+    assertThat(cli.skep("volume", "rm", "--force", volume).err()).contains("in use by service db");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/data: shared, cannot be shared", "data: disposable, absolute paths"})
+  void impossibleDeclarationIsRejected(String declaration, String error) throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("compose.yml"),
+            "services: {web: {image: 'web:1', x-skep: {data: {%s}}}}".formatted(declaration));
+
+    assertThat(cli.skep("validate", "-f", file.toString()).out()).contains("compose.yml:1", error);
+  }
+}
