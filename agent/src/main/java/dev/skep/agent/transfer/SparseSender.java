@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * without reading the holes. The exchange has three streams, and the last two run concurrently:
  *
  * <ol>
- *   <li>The source sends the size of each name's file or {@link #END} if it is no regular file, and
- *       the index of the file's first name.
+ *   <li>For each name, the source sends the file's size and the index of its first name. The size
+ *       is {@link #END} unless the name refers to a regular file.
  *   <li>For each first name, the target sends the offset and digest of its {@link DataPages}.
  *   <li>For each first name, the source sends the offset and length of each range that differs. The
  *       page follows a positive length, and a negative length denotes a hole.

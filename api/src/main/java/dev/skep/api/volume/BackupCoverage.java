@@ -14,6 +14,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DataMount;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import java.time.temporal.ChronoUnit;
@@ -169,6 +170,8 @@ public final class BackupCoverage {
         // The status advises deleting these copies.
         .filter(name -> VolumeRestore.volumeOfStaging(name).isEmpty())
         .filter(name -> DivergedCopy.volumeOf(name).isEmpty())
+        // A slot volume is reported by its path, and a released one has its own warning.
+        .filter(name -> !SlotVolumes.isSlotVolume(name))
         .forEach(name ->
             omit(name, "no service has bound it; to save it, add its exact name to 'volumes'"));
     return List.copyOf(warnings.values());
@@ -207,7 +210,7 @@ public final class BackupCoverage {
     for (DataMount mount : TaskData.of(state, id, service).mounts()) {
       if (mount.storage() == DataMount.Storage.NAMED_VOLUME) {
         checkName(id, service, mount);
-      } else if (mount.isKept()) {
+      } else if (mount.isKept() && !isSavedSlotVolume(id, mount)) {
         omitPath(
             service,
             mount.target(),
@@ -216,6 +219,17 @@ public final class BackupCoverage {
                 : "it is an anonymous volume, or a VOLUME of the image");
       }
     }
+  }
+
+  /** Returns whether a backup saves the slot volume at a path for each task of a service. */
+  private boolean isSavedSlotVolume(Id service, DataMount mount) {
+    List<Task> tasks = state.tasksOfService(service).filter(Task::shouldRun).toList();
+    return !tasks.isEmpty()
+        && tasks.stream()
+            .allMatch(task ->
+                SlotVolumes.of(state, task).stream()
+                    .anyMatch(it ->
+                        SlotVolumes.nameOf(it).isFor(mount.target()) && saved.contains(it.name())));
   }
 
   /** A network volume is shared without a declaration, but its data may still need a backup. */

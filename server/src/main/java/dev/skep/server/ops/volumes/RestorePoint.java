@@ -4,6 +4,8 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DataMount;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.volume.RestoreGroups;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
@@ -26,8 +28,24 @@ record RestorePoint(
   /** Returns the other volumes that a request restores, if the backup has snapshots of them. */
   private static List<String> candidates(
       ClusterState state, String volume, VolumeRestoreRequest request) {
-    boolean inPlace = request.source().isEmpty() || request.source().equals(volume);
-    return inPlace && !request.alone() ? RestoreGroups.companions(state, volume) : List.of();
+    return restoresGroup(volume, request) ? RestoreGroups.companions(state, volume) : List.of();
+  }
+
+  private static boolean restoresGroup(String volume, VolumeRestoreRequest request) {
+    return !request.alone() && (request.source().isEmpty() || request.source().equals(volume));
+  }
+
+  /** Names the kept data of a volume's services that no restore can include. */
+  private static Stream<String> otherData(ClusterState state, String volume) {
+    return state
+        .servicesMounting(volume)
+        .flatMap(service ->
+            TaskData.of(state, service.id(), state.spec(service.id()).orElseThrow())
+                .mounts()
+                .stream()
+                .filter(it -> it.isKept() && it.storage() != DataMount.Storage.NAMED_VOLUME)
+                .map(it -> it.target() + " of service " + service.meta().name()))
+        .sorted();
   }
 
   /**
@@ -54,6 +72,11 @@ record RestorePoint(
       } else {
         group.add(other);
       }
+    }
+    if (restoresGroup(volume, request)) {
+      otherData(state, volume)
+          .forEach(path ->
+              warnings.add(path + " keeps its current data, because it is not in a named volume"));
     }
     String first =
         snapshots.stream()

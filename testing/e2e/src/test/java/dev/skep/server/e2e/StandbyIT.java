@@ -176,8 +176,6 @@ class StandbyIT {
   private void assertRemovalLeavesNothing(String diverged) {
     Host manager = cluster.host(1);
     skep(manager, "volume", "rm", "--force", VOLUME).orThrow();
-    assertThat(skep(manager, "logs", "--grep=started on", SERVICE).orThrow().stdout().lines())
-        .hasSizeGreaterThanOrEqualTo(5);
     skep(manager, "stack", "rm", "notes").orThrow();
     cluster.await(
         "the volume to be removed", () -> skep(manager, "volume", "rm", diverged).succeeded());

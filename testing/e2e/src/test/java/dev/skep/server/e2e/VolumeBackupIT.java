@@ -114,14 +114,15 @@ class VolumeBackupIT {
         .isEqualTo("dump\n");
     assertThat(containers(host, "docs_app")).isNotEqualTo(before);
 
-    cli("volume restore docs_data").orThrow();
+    assertThat(cli("volume restore docs_data").orThrow().stdout())
+        .contains("Restored volume docs_dumps");
 
     assertThat(inContainer(VolumeMoveIT.LIST_FILES)).isEqualTo(files);
     String previous =
         host.docker(
                 "volume",
                 "ls",
-                "--filter=name=pre-restore",
+                "--filter=name=docs_data-pre-restore",
                 "--filter=label=com.docker.stack.namespace=docs",
                 "--format={{.Mountpoint}}")
             .text();

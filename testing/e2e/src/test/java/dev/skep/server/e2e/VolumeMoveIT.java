@@ -72,7 +72,7 @@ class VolumeMoveIT {
     skep(first, "service", "create", "-d", "--name=files", "--mount=src=files,dst=/data", image)
         .orThrow();
     cluster.await("the task to start", () -> !containers(first, "files").isEmpty());
-    run(first, "mkdir /data/hot");
+    run(first, "mkdir /data/hot; echo before the move > /proc/1/fd/1");
     run(first, CREATE_FILES);
     String files = run(first, LIST_COLD_FILES);
 
@@ -100,6 +100,8 @@ class VolumeMoveIT {
     assertPruneKeepsTheVolume(first, image);
 
     volume("move --replace files node-1");
+    // The leader has removed the first task's container along with the previous copy.
+    assertThat(skep(first, "logs", "files").orThrow().stdout()).contains("before the move");
     assertThat(run(first, LIST_COLD_FILES)).isEqualTo(files);
     assertThat(first.docker("volume", "inspect", "--format={{.Labels.owner}}", "files").text())
         .isEqualTo("test");
