@@ -10,10 +10,9 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Durability;
-import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.state.TaskData;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SlotMounts;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -50,19 +49,9 @@ final class ForeignWriters {
 
   /** A disposable volume counts, because the other container may depend on its files. */
   private static boolean needsSoleWriter(AssignedTask task, Mount mount) {
-    ServiceSpec spec =
-        new ServiceSpec(
-            task.serviceName(),
-            task.serviceLabels(),
-            task.spec(),
-            new ServiceSpec.Mode.Replicated(1),
-            UpdatePolicy.defaults(),
-            UpdatePolicy.defaults(),
-            ServiceSpec.Endpoint.none(),
-            List.of());
     return !mount.readOnly()
         && VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions())
-        && TaskData.durabilityOf(spec, mount) != Durability.SHARED;
+        && TaskData.durabilityOf(SlotMounts.specOf(task), mount) != Durability.SHARED;
   }
 
   private static boolean isForeign(Container container) {

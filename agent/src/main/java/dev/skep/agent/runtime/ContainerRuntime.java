@@ -344,6 +344,12 @@ public interface ContainerRuntime extends AutoCloseable {
   void removeFiles(ContainerHandle handle) throws RuntimeFailure;
 
   /**
+   * Gives the slot of an ended task the kept data that its container has in anonymous volumes. It
+   * has no effect if the container was created with the volumes of its slot.
+   */
+  default void keepAnonymousVolumes(AssignedTask task) throws RuntimeFailure {}
+
+  /**
    * Subscribes to container events until the returned watch is closed. Events may be delivered on
    * any thread. They are only hints and may be duplicated, late or spurious.
    */
@@ -382,10 +388,4 @@ public interface ContainerRuntime extends AutoCloseable {
     @Override
     void close();
   }
-
-  /**
-   * Gives the slot of an ended task the kept data that its container has in anonymous volumes. It
-   * has no effect if the container was created with the volumes of its slot.
-   */
-  default void keepAnonymousVolumes(AssignedTask task) throws RuntimeFailure {}
 }

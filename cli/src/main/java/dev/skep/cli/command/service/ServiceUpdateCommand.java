@@ -58,7 +58,6 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
         "env-add", (name, added) -> new EnvironmentResolver(invocation()).resolve(added));
     DaemonClient daemon = daemon();
     String path = DaemonClient.servicePath(service);
-
     if (rollback && !Set.of(FORCE).containsAll(flagValues.keySet())) {
       throw CliException.usage("other flags may not be combined with --rollback");
     }
