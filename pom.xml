@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.skep</groupId>
   <artifactId>skep</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>skep</name>
   <description>A container orchestrator for Compose files, compatible with Docker Swarm.</description>

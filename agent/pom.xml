@@ -5,7 +5,7 @@
   <parent>
     <groupId>dev.skep</groupId>
     <artifactId>skep</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-agent</artifactId>
   <description>The node agent, which runs the tasks assigned to a node.</description>

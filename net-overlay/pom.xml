@@ -5,7 +5,7 @@
   <parent>
     <groupId>dev.skep</groupId>
     <artifactId>skep</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>skep-net-overlay</artifactId>
   <description>The overlay network data plane, which keeps the kernel's network configuration in sync with the cluster state.</description>
