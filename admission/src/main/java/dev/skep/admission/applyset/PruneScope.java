@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which members of an apply set came from the source of a request, and may therefore be
- * pruned by it. Unrelated files share a set whenever nobody names one.
+ * pruned by it. Unrelated files share a set unless the user names one.
  */
 final class PruneScope {
   private final ClusterState state;

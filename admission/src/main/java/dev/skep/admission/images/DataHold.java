@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the image of a service with kept data while its file names the same tag. The services of
@@ -63,15 +62,16 @@ record DataHold(
   /** Returns the image that a requested spec keeps, or empty if it takes its own. */
   Optional<Kept> find(ServiceSpec spec) {
     String tag = spec.image().tagged();
-    @Nullable ServiceSpec own = deployed.get(spec.name());
-    boolean stays = own != null && tracks(own, tag);
-    if (!tracks(spec, tag) || (stays ? own.image().equals(spec.image()) : isRetagged(spec))) {
+    Optional<ServiceSpec> own =
+        Optional.ofNullable(deployed.get(spec.name())).filter(it -> tracks(it, tag));
+    if (!tracks(spec, tag)
+        || own.map(it -> it.image().equals(spec.image())).orElseGet(() -> isRetagged(spec))) {
       return Optional.empty();
     }
     return deployed.values().stream()
         .filter(it -> tracks(it, tag) && protectsData(it))
         .reduce((first, next) -> next.name().equals(spec.name()) ? next : first)
-        .map(owner -> new Kept(stays ? own : owner, owner.name()))
+        .map(owner -> new Kept(own.orElse(owner), owner.name()))
         .filter(kept -> !kept.source().image().equals(spec.image()));
   }
 

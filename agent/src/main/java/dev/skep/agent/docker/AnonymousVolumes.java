@@ -40,7 +40,8 @@ record AnonymousVolumes(DockerEngine engine) {
         engine.query(docker ->
             docker.createVolumeCmd().withName(slot.source()).withLabels(slot.volumeLabels()));
         Path data = Path.of(orEmpty(source.get().mountpoint()));
-        rename(data, data.getParent().resolveSibling(slot.source()).resolve(data.getFileName()));
+        Path volumes = data.resolve("../..").normalize();
+        rename(data, volumes.resolve(slot.source()).resolve(data.getFileName()));
       }
     }
   }

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * The volume of a writable project file. It has one file for each deployed content, named after the
- * hash of that content. A container writes to the file of its own version, so its writes survive
- * until the project's file changes, remain in the volume afterward, and return with a rollback.
+ * hash of that content. A container writes to the file of its version, so its writes survive until
+ * the project's file changes, remain in the volume afterward, and return with a rollback.
  *
  * <p>A container could replace a file in the volume with a symbolic link to a file of the host. The
  * engine therefore mounts a hard link next to the data directory, which no container can reach.

@@ -1,6 +1,6 @@
 package dev.skep.api.model;
 
-/** What must happen to the files of a writable mount when its task is replaced. */
+/** The guarantee for the files of a writable mount when its task is replaced. */
 public enum Durability {
   /** The files exist on one node, and the next task must get them. */
   KEPT,

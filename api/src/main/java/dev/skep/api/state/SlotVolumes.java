@@ -36,7 +36,9 @@ public final class SlotVolumes {
     return SlotVolumeName.parse(name).isPresent();
   }
 
-  /** Returns whether a service's slots keep anonymous volumes. One-time work always starts anew. */
+  /**
+   * Returns whether a service's slots keep anonymous volumes. One-time work always starts empty.
+   */
   public static boolean applyTo(ClusterState state, Id service) {
     return !OneTimeWork.isPerformedBy(state, service);
   }

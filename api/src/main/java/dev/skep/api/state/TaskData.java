@@ -40,7 +40,7 @@ public record TaskData(List<DataMount> mounts) {
     mounts = List.copyOf(mounts);
   }
 
-  /** Returns the data that a spec shows by itself, which excludes the volumes of its image. */
+  /** Returns the data that a spec alone shows, which excludes the volumes of its image. */
   public static TaskData of(ServiceSpec spec) {
     return of(spec, List.of());
   }

@@ -42,7 +42,7 @@ public final class UnmountedVolumes {
 
   /**
    * Returns why a container must not be created if its spec declares the durability of a path that
-   * has no mount. The path that was meant would not have the declared durability.
+   * has no mount. The intended path would not have the declared durability.
    *
    * @param imageVolumes the paths that the image declares with {@code VOLUME}
    */

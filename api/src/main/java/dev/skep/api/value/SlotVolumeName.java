@@ -62,7 +62,7 @@ public record SlotVolumeName(
         : Id.tryParse(slot).map(SlotKey::forNode);
   }
 
-  /** Returns whether the volume is meant for a normalized path in the container. */
+  /** Returns whether the volume belongs to a normalized path in the container. */
   public boolean isFor(String path) {
     return mount.equals(mountOf(path));
   }

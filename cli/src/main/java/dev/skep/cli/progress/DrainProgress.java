@@ -19,7 +19,7 @@ record DrainProgress(String task, State state, String detail) {
   private static final Set<String> TERMINAL_STATES =
       Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
 
-  /** The waits of a replacement that end by themselves. */
+  /** The waits of a replacement that end without intervention. */
   private static final Set<ReasonCode> BRIEF_WAITS =
       Set.of(
           ReasonCode.QUOTA_IN_USE,

@@ -75,7 +75,7 @@ public record StandbyHealth(
   /**
    * Returns why the services could not start on the node of the latest round now, for example
    * because it is drained. That is normal during maintenance, so it does not affect the condition.
-   * Data in a host path is an obstacle if the failover is meant to be automatic.
+   * Data in a host path is an obstacle if the failover is set to automatic.
    */
   public Optional<Reason> findFailoverObstacle() {
     return group

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param assignments the assignments, in the order in which they were decided
  * @param unschedulable the tasks that no node can run, with the reasons
  * @param volumes the slot volumes that begin to move or are released
- * @param nextDecisionAt the time at which a wait for a slot volume ends by itself, if one does
+ * @param nextDecisionAt the time at which a wait for a slot volume times out, if one does
  * @param complete whether all unassigned tasks were processed; false if the limit was reached
  */
 public record Placement(

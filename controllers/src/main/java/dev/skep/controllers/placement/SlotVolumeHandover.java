@@ -63,7 +63,7 @@ public final class SlotVolumeHandover {
   /**
    * A wait for a volume.
    *
-   * @param until the time at which the decision changes by itself, or null if there is none
+   * @param until the time at which the wait times out, or null if there is none
    */
   record Wait(Reason reason, @Nullable Instant until) {}
 

@@ -52,7 +52,7 @@ public interface Environment {
 
   /**
    * Returns the name under which an env file repeats the value of a variable that it has built from
-   * an unset one. As a variable of its own, the mark is recorded and sent like any other input.
+   * an unset one. As a separate variable, the mark is recorded and sent like any other input.
    */
   static String incompleteMark(String name) {
     return "incomplete:" + name;

@@ -115,7 +115,7 @@ class DeployerLimitsTest {
     Grant[] others = EnumSet.complementOf(EnumSet.of(grant)).toArray(Grant[]::new);
     assertDenied(Access.deployer(List.of("shop"), others), request, body, "'" + grantName + "'");
     Response granted = cluster.send(Access.deployer(List.of("shop"), grant), request, body);
-    // Nobody may declare the volume of another stack, which is checked after the permissions.
+    // No user may declare the volume of another stack, which is checked after the permissions.
     if (!grantName.equals("external-volumes") || !granted.body().contains("belongs to stack")) {
       assertThat(granted.status()).as("%s", granted).isLessThan(300);
     }

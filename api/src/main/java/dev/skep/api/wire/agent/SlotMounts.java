@@ -52,7 +52,7 @@ public final class SlotMounts {
     return declared.withSource(name.toString()).withVolumeLabels(labels);
   }
 
-  /** Returns a task that has the given mounts in place of its own at the same paths. */
+  /** Returns a task in which the given mounts replace those at the same paths. */
   public static AssignedTask apply(AssignedTask task, List<Mount> slotMounts) {
     ContainerSpec container = task.spec().container();
     List<Mount> mounts = new ArrayList<>(container.mounts());

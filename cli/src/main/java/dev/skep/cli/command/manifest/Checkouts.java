@@ -33,7 +33,7 @@ final class Checkouts {
       return inRepository(Files.isDirectory(path) ? path.toRealPath() : realFile(path), MAX_CLONES)
           .orElseGet(() -> ClientPaths.toUnix(path));
     } catch (IOException | InvalidPathException _) {
-      // A repository that cannot be read is no reason to refuse the files in it.
+      // The files are accepted even if their repository cannot be read.
       return ClientPaths.toUnix(path);
     }
   }

@@ -58,7 +58,7 @@ record ApplySources(Provenance provenance, Map<String, Project> projects) {
     Map<String, Project> projects = new HashMap<>();
     List<String> sources =
         new ArrayList<>(request.sources().stream().map(ApplyRequest.Source::location).toList());
-    // Standard input has no location, so its first object stands for it.
+    // Standard input has no location, so its first object identifies it.
     Origin stdin = null;
     for (ObjectName object : accepted.state().names()) {
       ApplyRequest.File file = files.get(fileOf(accepted, object));
