@@ -40,7 +40,7 @@ class ComposeOracleTest {
   @Nested
   class Probes extends Comparisons {
     Probes() {
-      super(ComposeOracle.PROBES, new Counts(168, 155, UNSUPPORTED_BY_MODEL.size(), 171));
+      super(ComposeOracle.PROBES, new Counts(168, 155, UNSUPPORTED_BY_MODEL.size(), 172));
     }
   }
 

@@ -8,6 +8,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -157,7 +158,9 @@ class StableIdentityTest {
       restartWeb(5);
     }
     for (String name : List.of("c", "d", "e", "f")) {
-      cluster.node(name, it -> it.withDescription(it.description().withFeatureLevel(2)));
+      cluster.node(
+          name,
+          it -> it.withDescription(it.description().withFeatureLevel(FeatureLevel.supported())));
     }
     allocate();
 

@@ -36,7 +36,8 @@ class StandbyRulesTest {
         Arguments.of(
             SpecModifier.applyAll(WITHOUT_VOLUME, SpecModifier.mount(nfs)),
             "copies only local volumes"),
-        Arguments.of(VALID.withMode(new ServiceSpec.Mode.Replicated(2)), "several replicas"),
+        Arguments.of(
+            VALID.withMode(new ServiceSpec.Mode.Replicated(2)), "each node has its own copy"),
         Arguments.of(VALID.withMode(new ServiceSpec.Mode.Global()), "only to replicated services"),
         Arguments.of(
             VALID.withMode(new ServiceSpec.Mode.ReplicatedJob(1, 1)),

@@ -89,8 +89,7 @@ public record ApplyOperation(
     if (files.files().isEmpty()) {
       throw Rejection.invalid("'files' must contain at least one manifest");
     }
-    ReadResult.Accepted accepted =
-        prepare(change, read(change, files), Dialect.of(files.strict(), files.stackDeploy()));
+    ReadResult.Accepted accepted = prepare(change, read(change, files));
     RouteSecretCheck.check(change, accepted, Set.of());
     boolean isSet = !change.set().isEmpty();
     ApplyOptions options =
@@ -164,11 +163,6 @@ public record ApplyOperation(
 
   /** Checks parsed manifests and the requester's rights, and then decrypts their secrets. */
   public static ReadResult.Accepted prepare(ChangeRequest change, ReadResult manifests) {
-    return prepare(change, manifests, Dialect.COMPOSE_SPEC);
-  }
-
-  private static ReadResult.Accepted prepare(
-      ChangeRequest change, ReadResult manifests, Dialect dialect) {
     if (!(manifests instanceof ReadResult.Accepted accepted)) {
       throw OperationException.invalidManifest(manifests.problems());
     }
