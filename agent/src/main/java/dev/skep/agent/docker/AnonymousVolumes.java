@@ -2,7 +2,9 @@ package dev.skep.agent.docker;
 
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.ContainerMount;
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -15,22 +17,28 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the anonymous volumes of an ended container into volumes of its slot. A container has such
  * volumes at kept paths if it was created before all of its cluster's daemons were upgraded.
  */
 record AnonymousVolumes(DockerEngine engine) {
+  /** The part of an inspection that {@link EngineModel} omits. */
+  record Mounted(@JsonProperty("Mounts") @Nullable List<ContainerMount> mounts) {}
+
   /** Keeps the data of a container that has exited. It can be repeated after a crash. */
   void keep(AssignedTask task, InspectContainerResponse container) throws RuntimeFailure {
+    String path = "/containers/" + EnginePaths.segment(container.getId()) + "/json";
+    List<ContainerMount> mounts =
+        engine.find(path, Mounted.class).map(Mounted::mounts).orElse(List.of());
     for (Mount slot : SlotMounts.of(task, ContainerInspection.imageVolumes(container))) {
       Optional<String> anonymous =
-          orEmpty(container.getMounts()).stream()
-              .filter(it ->
-                  it.getDestination() != null
-                      && it.getDestination().getPath().equals(Strings.normalizePath(slot.target())))
+          mounts.stream()
+              .filter(it -> Strings.normalizePath(slot.target()).equals(it.getDestination()))
               .map(it -> orEmpty(it.getName()))
               .filter(Volume::isAnonymous)
               .findFirst();

@@ -31,6 +31,7 @@ import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
+import dev.skep.api.wire.agent.SlotMounts;
 import dev.skep.testbed.Images;
 import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.testcontainers.EngineFixture;
@@ -540,6 +541,38 @@ class DockerRuntimeIT {
                 .startsWith("rejected: the image declares VOLUME /srv/db/data"));
     assertThat(node.status(hides).misconfigured()).isTrue();
     assertThat(engine.exists(hides.name())).isFalse();
+  }
+
+  @Test
+  void anonymousVolumeOfEarlierContainerBecomesSlotVolumeAfterItsExit() throws Exception {
+    Mount anonymous = Mount.of(Mount.Type.VOLUME, "", "/data", false);
+    AssignedTask earlier = task(1, "skep/pause:1", it -> it.mounts(List.of(anonymous)));
+    node.agent.assign(fullAssignment(earlier));
+    node.awaitState(earlier, "running");
+    assertThat(engine.inspect(earlier, "{{range .Mounts}}{{.Name}}{{end}}"))
+        .matches("[0-9a-f]{64}");
+    engine.exec(earlier, "sh", "-c", "echo row >/data/f; chown 70:71 /data; chmod 710 /data");
+    AssignedTask task = earlier.withSlotStorage(new AssignedTask.SlotStorage(List.of(), Map.of()));
+    String volume = SlotMounts.of(task, List.of()).getFirst().source();
+    String[] read = {
+      "run",
+      "--rm",
+      "--network=none",
+      "--mount=type=volume,dst=/data,src=" + volume,
+      fixture.image("skep/pause:1"),
+      "sh",
+      "-c",
+      "cat /data/f; stat -c '%u:%g %a' /data"
+    };
+
+    node.agent.assign(fullAssignment(task.withDesired(TaskState.SHUTDOWN)));
+    node.awaitState(task, "shutdown");
+    assertThat(engine.docker(read).orThrow().text()).isEqualTo("row\n70:71 710");
+
+    assertThat(engine.exists(task.name())).isTrue();
+    node.runtime.keepAnonymousVolumes(task);
+    assertThat(engine.docker(read).orThrow().text()).as("repeated").isEqualTo("row\n70:71 710");
+    engine.docker("volume", "rm", volume).orThrow();
   }
 
   @Test
