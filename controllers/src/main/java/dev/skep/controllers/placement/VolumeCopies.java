@@ -7,6 +7,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.volume.DivergedCopies;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,6 +40,8 @@ public final class VolumeCopies {
                 volume
                     .filter(
                         it -> it.releasedNodes().contains(node.id()) && !wasBoundAgain(it, node))
+                    // A task mounts a slot volume by its name only to continue with that data.
+                    .filter(_ -> !SlotVolumes.isSlotVolume(name))
                     .isEmpty())
             .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
