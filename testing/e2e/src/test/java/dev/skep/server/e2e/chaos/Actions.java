@@ -51,8 +51,11 @@ final class Actions {
 
   private static void apply(Workload workload, Host host, Step step) {
     Instant start = Instant.now();
+    boolean updated = workload.mounts().update();
     deploy(workload, false);
-    workload.recorder().effect(step, start);
+    if (updated) {
+      workload.recorder().effect(step, start);
+    }
   }
 
   /** Rolls back past a revision that has failed: the operator had fixed it, but not well. */
@@ -116,6 +119,7 @@ final class Actions {
   /** If the members' budget refuses the drain, one in three operators overrides it. */
   private static void drain(Workload workload, Host host, Step step) {
     ChaosCluster cluster = workload.cluster();
+    Instant start = Instant.now();
     ExecResult drain =
         cluster.operate("node", "update", "--availability=drain", "--force", host.name());
     if (!drain.succeeded()
@@ -136,6 +140,9 @@ final class Actions {
     }
     sleep(step.duration());
     workload.cluster().operateUntilAccepted("node", "update", "--availability=active", host.name());
+    if (drain.succeeded()) {
+      workload.recorder().effect(step, start);
+    }
   }
 
   private static void move(Workload workload, Host host, Step step) {

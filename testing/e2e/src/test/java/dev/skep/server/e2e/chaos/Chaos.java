@@ -188,6 +188,7 @@ public final class Chaos {
   /** Runs the rounds of a schedule, or the scripted round if there is none. */
   private void run(Optional<Schedule> schedule, Duration duration) {
     workload.deployMonitoring();
+    workload.mounts().deploy();
     if (schedule.isPresent()) {
       workload.deployMembers();
       workload.deployFollower();
@@ -228,6 +229,7 @@ public final class Chaos {
         recovered = recover();
         if (recovered) {
           workload.journal().readCopies();
+          workload.mounts().read();
           preview.awaitRemoval();
           Transfers.awaitCleanup(workload);
         }
@@ -298,6 +300,7 @@ public final class Chaos {
         return false;
       }
       workload.journal().readCopies();
+      workload.mounts().read();
       workload.backups().testNewSnapshots();
       printNewViolations();
     }
@@ -360,6 +363,8 @@ public final class Chaos {
       case DATABASE -> workload.databaseHost();
       case LEADER -> cluster.leader();
       case ADDRESS_HOLDER -> cluster.addressHolder();
+      case SLOT_VOLUMES -> workload.mounts().hostOf(Mount.IMAGE);
+      case HOST_PATH -> workload.mounts().hostOf(Mount.HOST);
       case NODE_1 -> cluster.bed().host(1);
       case NODE_2 -> cluster.bed().host(2);
       case NODE_3 -> cluster.bed().host(3);

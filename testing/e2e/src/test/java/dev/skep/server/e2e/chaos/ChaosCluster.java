@@ -90,6 +90,7 @@ final class ChaosCluster implements AutoCloseable {
   /** Starts the daemons, and waits until every host has joined. */
   void form() {
     hosts().parallelStream().forEach(Host::moveEngineToDisk);
+    hosts().forEach(this::mountLocalDirectory);
     hosts().parallelStream().forEach(this::startDaemon);
     Host first = bed.host(1);
     skep(first, "swarm", "init").orThrow();
@@ -215,7 +216,19 @@ final class ChaosCluster implements AutoCloseable {
   /** Boots a host. Its /run directory is empty, which is how the agent detects the boot. */
   void boot(Host host) {
     host.boot();
+    mountLocalDirectory(host);
     startDaemon(host);
+  }
+
+  /** Returns a path at which each host has its own directory, which survives a reboot. */
+  Path localDirectory() {
+    return bed.directory().resolve("local");
+  }
+
+  private void mountLocalDirectory(Host host) {
+    String script = "mkdir -p \"$0\" \"$1\" && mount --bind \"$0\" \"$1\"";
+    String source = host.disk().resolve("local").toString();
+    host.exec("sh", "-c", script, source, localDirectory().toString()).orThrow();
   }
 
   /** Runs the distribution's CLI against a host's daemon and engine. */

@@ -12,6 +12,7 @@ interface Check {
           new LedgerCheck(),
           new AtMostOnceCheck(),
           new JournalCheck(),
+          new MountCheck(),
           new SingleWriterCheck(),
           new SingleHolderCheck(),
           new MemberCheck(),

@@ -604,6 +604,10 @@ class ChecksTest {
         0,
         4,
         new Problem("app", "wait for the node, or run 'skep volume release --force pr-1_data'"));
+    sampleStatus(
+        0,
+        4,
+        new Problem("app", "wait for the node, or run 'skep volume release --force mounts_named'"));
     assertThat(violations()).isEmpty();
 
     sampleStatus(6, 10, new Problem("app", unsafe));

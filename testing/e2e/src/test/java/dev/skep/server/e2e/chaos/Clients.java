@@ -25,6 +25,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -56,6 +58,7 @@ final class Clients implements AutoCloseable {
   private final ChaosCluster cluster;
   private final Recorder recorder;
   private final String rootCertificate;
+  private final Set<String> leftBehind = ConcurrentHashMap.newKeySet();
   private final AtomicInteger lastRow = new AtomicInteger();
   private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(THREADS);
   private final List<ScheduledFuture<?>> loops = new ArrayList<>();
@@ -120,8 +123,12 @@ final class Clients implements AutoCloseable {
     Instant start = Instant.now();
     cluster
         .get(host, "/status")
-        .ifPresent(status ->
-            recorder.add(new Status(start, Instant.now(), host.name(), problems(status))));
+        .ifPresent(status -> {
+          recorder.add(new Status(start, Instant.now(), host.name(), problems(status)));
+          Mounts.leftBehind(start, status)
+              .filter(it -> leftBehind.add(it.volume() + " on " + it.node()))
+              .forEach(recorder::add);
+        });
   }
 
   private void sampleExpiringStacks(Host host) {

@@ -260,6 +260,26 @@ sealed interface Event {
       implements Event {}
 
   /**
+   * An entry that a service of {@link Mounts} has acknowledged.
+   *
+   * @param start a time after the entry was written
+   * @param volume the name of the mount's volume, or empty for a bind mount
+   */
+  record MountWrite(Instant start, Mount mount, String node, String id, String volume)
+      implements Event {}
+
+  /**
+   * A read of a mount in one container, after a recovery.
+   *
+   * @param entries the IDs, or empty if no container could read them
+   */
+  record MountRead(Instant start, Mount mount, String node, Optional<Set<String>> entries)
+      implements Event {}
+
+  /** A warning of the status that a task has continued without a volume. */
+  record LeftBehind(Instant start, String volume, String node) implements Event {}
+
+  /**
    * A line that a member of the clustered service has logged.
    *
    * @param address its address on the stack's network, or empty while it has none

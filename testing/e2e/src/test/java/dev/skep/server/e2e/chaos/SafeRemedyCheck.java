@@ -19,11 +19,12 @@ final class SafeRemedyCheck implements Check {
               .formatted(Workload.VOLUME, Journal.VOLUME));
 
   /**
-   * The volume of a preview or a member has no other copy, so a release is the only way to continue
-   * if its node is lost.
+   * The volume of a preview, a member, or {@link Mounts} has no other copy, so a release is the
+   * only way to continue if its node is lost.
    */
   private static boolean releasesOnlyCopy(Problem problem, String remedy) {
-    return remedy.matches("skep volume release --force (pr-\\d+_\\w+|quorum_data-\\d)")
+    return remedy.matches(
+            "skep volume release --force (pr-\\d+_\\w+|quorum_data-\\d|mounts_[\\w-]+)")
         && problem.diagnosis().contains("wait for the node");
   }
 

@@ -57,6 +57,8 @@ final class Schedule {
     DATABASE,
     LEADER,
     ADDRESS_HOLDER,
+    SLOT_VOLUMES,
+    HOST_PATH,
     NODE_1,
     NODE_2,
     NODE_3,

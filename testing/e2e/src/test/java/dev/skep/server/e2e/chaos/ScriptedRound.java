@@ -3,6 +3,7 @@ package dev.skep.server.e2e.chaos;
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Effect;
 import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
+import dev.skep.server.e2e.chaos.Event.MountRead;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.server.e2e.chaos.Schedule.Target;
@@ -13,7 +14,8 @@ import java.util.List;
 
 /**
  * The round of {@code make e2e}, which has no random choices. It floods, prunes, reboots,
- * partitions and fills the database's node during a move, an apply, a bad commit and a rollback.
+ * partitions and fills the database's node during a move, an apply, a bad commit, a rollback, and
+ * drains of the nodes that have anonymous volumes and a bind mount.
  */
 final class ScriptedRound {
   /** The value of {@code SEED} that selects this round. */
@@ -37,7 +39,8 @@ final class ScriptedRound {
           List.of(fault("prune", 6, 11, 0), fault("partition", 15, 5, ONE_WAY)),
           List.of(action("move", 6), fault("prune", 0, 4, 0)),
           List.of(action("apply", 0), action("rollback", 0)),
-          List.of(action("bad commit", 15)));
+          List.of(action("bad commit", 15)),
+          List.of(drain(Target.HOST_PATH, 10), drain(Target.SLOT_VOLUMES, 0)));
 
   private ScriptedRound() {}
 
@@ -53,6 +56,15 @@ final class ScriptedRound {
   private static Step action(String name, int offsetSeconds) {
     return new Step(
         Actions.named(name), Duration.ofSeconds(offsetSeconds), Duration.ZERO, Target.DATABASE, 0);
+  }
+
+  private static Step drain(Target target, int offsetSeconds) {
+    return new Step(
+        Actions.named("drain"),
+        Duration.ofSeconds(offsetSeconds),
+        Duration.ofSeconds(6),
+        target,
+        0);
   }
 
   /** Returns the effects that a step has had. */
@@ -84,6 +96,9 @@ final class ScriptedRound {
     }
     if (history.all(JournalSnapshot.class).isEmpty()) {
       missed.add("no snapshot of the journal was tested");
+    }
+    if (history.all(MountRead.class).isEmpty()) {
+      missed.add("no mount was read");
     }
     Instant end = history.end();
     return missed.stream().map(text -> new Violation(end, "ScriptedRound: " + text)).toList();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Effect;
 import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
+import dev.skep.server.e2e.chaos.Event.MountRead;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import java.time.Instant;
@@ -25,6 +26,7 @@ class ScriptedRoundTest {
     STEPS.forEach(step -> events.add(new Effect(START, END, step)));
     events.add(new Snapshot(START, "a", Optional.empty(), ""));
     events.add(new JournalSnapshot(START, "b", Optional.empty(), ""));
+    events.add(new MountRead(START, Mount.HOST, "", Optional.empty()));
   }
 
   private List<String> missed() {
@@ -56,12 +58,13 @@ class ScriptedRoundTest {
   }
 
   @Test
-  void snapshotsOfBothVolumesMustBeTested() {
+  void snapshotsOfBothVolumesAndTheMountsMustBeTested() {
     events.removeIf(event -> !(event instanceof Effect));
 
     assertThat(missed())
         .containsExactly(
             "ScriptedRound: no snapshot of the ledger was tested",
-            "ScriptedRound: no snapshot of the journal was tested");
+            "ScriptedRound: no snapshot of the journal was tested",
+            "ScriptedRound: no mount was read");
   }
 }

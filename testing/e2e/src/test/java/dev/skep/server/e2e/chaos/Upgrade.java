@@ -33,7 +33,14 @@ final class Upgrade {
 
   /** The services whose tasks change only on request. */
   private static final List<String> SERVICES =
-      List.of(Workload.DATABASE, Workload.LEDGER, Workload.WEB, Journal.SERVICE, "site_web");
+      List.of(
+          Workload.DATABASE,
+          Workload.LEDGER,
+          Workload.WEB,
+          Journal.SERVICE,
+          "site_web",
+          Mount.IMAGE.service,
+          Mount.HOST.service);
 
   private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(30);
 
@@ -78,6 +85,8 @@ final class Upgrade {
   }
 
   void run() {
+    // The journal's node fails while versions are mixed, when these mounts are not protected yet.
+    workload.mounts().deployFirstPart(workload.journal().primary());
     try (Clients _ = new Clients(cluster, recorder, workload.orders())) {
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
       recorder.disturb(Workload.FIRST_BACKUP, workload::startBackups);
@@ -110,8 +119,11 @@ final class Upgrade {
         install(host, previous);
         install(host, current);
       }
+      updateMounts();
       finalizeUpgrade(manager);
+      workload.mounts().deploy();
       useFeatures();
+      updateMounts();
       workload.collectRuns();
       workload.orders().collect();
     }
@@ -184,6 +196,14 @@ final class Upgrade {
     workload.journal().readCopies();
     workload.backups().testNewSnapshots();
     workload.pushes().testNewImages();
+  }
+
+  /** The first update replaces containers that the previous release has created. */
+  private void updateMounts() {
+    recorder.disturb(
+        "update of the mounts", () -> assertThat(workload.mounts().update("--wait")).isTrue());
+    recover(Duration.ZERO);
+    workload.mounts().read();
   }
 
   private void finalizeUpgrade(Host host) {

@@ -73,6 +73,7 @@ final class Workload implements AutoCloseable {
   private final Set<Event> collected = new HashSet<>();
   private final Pushes pushes;
   private final Journal journal;
+  private final Mounts mounts;
   private final Orders orders;
   private final SharedLog memberLog;
   private final Receiver receiver;
@@ -90,6 +91,7 @@ final class Workload implements AutoCloseable {
     this.shared = files.resolve("shared");
     this.pushes = new Pushes(cluster, recorder, files);
     this.journal = new Journal(cluster, recorder, shared);
+    this.mounts = new Mounts(cluster, recorder, shared, this::template);
     this.orders = new Orders(recorder, shared);
     this.memberLog = new SharedLog(shared.resolve("members.log"));
     this.receiver = new Receiver(cluster.bed().gateway(), recorder);
@@ -116,6 +118,10 @@ final class Workload implements AutoCloseable {
 
   Journal journal() {
     return journal;
+  }
+
+  Mounts mounts() {
+    return mounts;
   }
 
   Orders orders() {
@@ -159,12 +165,10 @@ final class Workload implements AutoCloseable {
     write(journal.settings().resolve("empty"), "");
     values.put("JOURNAL_SETTINGS", journal.settings().toString());
     cluster.skep(host, "apply", "-f", render("cluster.yml").toString()).orThrow();
-    Path dockerfile =
-        write(
-            files.resolve("image/Dockerfile"),
-            "FROM %s\nLABEL pushed=true\n".formatted(values.get("WEB_IMAGE")));
-    host.docker("build", "--tag=shop:1", dockerfile.resolveSibling("").toString()).orThrow();
-    values.put("PUSHED_IMAGE", cluster.skep(host, "image", "push", "shop:1").orThrow().text());
+    values.put("PUSHED_IMAGE", push(host, "shop:1", "LABEL pushed=true"));
+    values.put("VOLUME_IMAGE", push(host, "mounts:1", "VOLUME /data/image"));
+    values.put("LOCAL", cluster.localDirectory().toString());
+    write(shared.resolve("mounts.sh"), template("mounts.sh"));
     render("append.sh");
     write(shared.resolve("order"), template("order.sh"));
     orders.prepare();
@@ -193,6 +197,16 @@ final class Workload implements AutoCloseable {
             write(files.resolve("password"), "chaos").toString())
         .orThrow();
     cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
+  }
+
+  /** Pushes the web image with one more instruction to the cluster, and returns its reference. */
+  private String push(Host host, String tag, String instruction) {
+    Path dockerfile =
+        write(
+            files.resolve("image/Dockerfile"),
+            "FROM %s\n%s\n".formatted(values.get("WEB_IMAGE"), instruction));
+    host.docker("build", "--tag=" + tag, dockerfile.resolveSibling("").toString()).orThrow();
+    return cluster.skep(host, "image", "push", tag).orThrow().text();
   }
 
   /** Applies the floating address and the alerts. */

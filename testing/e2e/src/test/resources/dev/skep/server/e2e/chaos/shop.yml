@@ -37,6 +37,7 @@ services:
     stop_signal: SIGKILL
     volumes: ["@SHARED@:/shared"]
     deploy:
+      labels: {dev.skep.unpinned-mounts: /shared}
       resources: {limits: {cpus: "0.05"}}
     x-skep:
       autoscale: {min: 1, max: 2, cpu: 50%}
