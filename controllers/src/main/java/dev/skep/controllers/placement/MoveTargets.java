@@ -2,12 +2,14 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Durability;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.SlotKey;
@@ -87,11 +89,13 @@ public record MoveTargets(PlacementModel model, List<User> users) {
     return targets.findConflictOrStrandedFollower(target);
   }
 
-  /** Returns whether a mount has data that a task would not find on another node. */
-  public static boolean keepsDataOnNode(ContainerSpec.Mount mount) {
+  /** Returns whether a spec mounts kept data that a task would not find on another node. */
+  public static boolean keepsDataOnNode(ServiceSpec spec) {
     // A read-only local volume counts as well, because it would be empty on another node.
-    return PreviousNode.outlivesContainer(mount)
-        && !(mount.type() == ContainerSpec.Mount.Type.BIND && mount.readOnly());
+    return spec.task().container().mounts().stream()
+        .filter(PreviousNode::outlivesContainer)
+        .filter(mount -> !(mount.type() == ContainerSpec.Mount.Type.BIND && mount.readOnly()))
+        .anyMatch(mount -> TaskData.durabilityOf(spec, mount) == Durability.KEPT);
   }
 
   /** Returns a node's value for each spread preference, which is empty if it has none. */

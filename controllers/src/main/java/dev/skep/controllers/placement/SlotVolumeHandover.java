@@ -181,10 +181,8 @@ public final class SlotVolumeHandover {
     } else if (node.status().state() != Node.State.READY) {
       return Optional.of(new Wait(VolumeWaitReasons.inventoryMissing(name, node), null));
     } else if (!mayHave(node, volume)) {
-      return predecessor.flatMap(it ->
-          until(
-              it.status().at().plus(LISTING_TIMEOUT),
-              VolumeWaitReasons.inventoryMissing(name, node)));
+      return predecessor.flatMap(
+          it -> until(it.status().at().plus(LISTING_TIMEOUT), VolumeWaitReasons.inUse(name, node)));
     } else if (VolumeAction.START_MOVE.isBlocked(state, name)) {
       return Optional.of(new Wait(ReasonCode.VOLUME_RESTORING.of(name), null));
     }

@@ -254,7 +254,7 @@ public final class ConcentrationCheck {
 
   private Optional<String> adviseRebalance(Replica replica, String label) {
     // Replicas that share files on their node would not find them on another one.
-    if (replica.spec.task().container().mounts().stream().anyMatch(MoveTargets::keepsDataOnNode)) {
+    if (MoveTargets.keepsDataOnNode(replica.spec)) {
       return Optional.empty();
     }
     // A rebalance spreads only the replicas of one service.

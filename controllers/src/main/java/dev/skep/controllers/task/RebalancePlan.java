@@ -60,7 +60,7 @@ public record RebalancePlan(List<Move> moves, List<String> skipped) {
       return Optional.of("the service is being removed");
     } else if (spec.task().isolation().lease() != null) {
       return Optional.of("the service is a singleton");
-    } else if (spec.task().container().mounts().stream().anyMatch(MoveTargets::keepsDataOnNode)) {
+    } else if (MoveTargets.keepsDataOnNode(spec)) {
       return Optional.of("the service uses a local volume or a writable bind mount");
     } else if (update != null && update.isPaused()) {
       return Optional.of("an update of the service is paused");

@@ -314,7 +314,10 @@ class CliBudgetCommandsTest {
     apply(
         """
         name: etcd
-        volumes: {one: {name: data-1}, two: {name: data-2}, three: {name: data-3}}
+        volumes:
+          one: {name: data-1, external: true}
+          two: {name: data-2, external: true}
+          three: {name: data-3, external: true}
         x-member: &member {image: "etcd:1", x-skep: {disruption: {max_unavailable: 1, group: etcd}}}
         services:
           a: {<<: *member, volumes: ["one:/data"]}

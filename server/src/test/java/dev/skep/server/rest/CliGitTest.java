@@ -272,7 +272,7 @@ class CliGitTest {
     Service before = service("shop_web");
     Map.of(
             "services: {web: {imag: web}}", "shop/stack.yml:1:",
-            "services: {web: {image: web, volumes: ['./data:/data']}}", "./data is writable",
+            "services: {web: {image: web, volumes: ['./lost:/data:ro']}}", "./lost",
             "services: {web: {image: web, env_file: /etc/hostname}}", "outside the repository",
             "services: {web: {image: '${PATH:?not set}'}}", "not set")
         .forEach((text, error) -> {

@@ -286,6 +286,7 @@ class CliJobTest {
     cli.revision();
     cli.skep("service", "update", "--image=" + InMemoryManager.BROKEN_IMAGE, "shop_web");
 
+    Polling.until(() -> cli.runOk("service", "ls").contains("RolledBack"));
     assertThat(cli.runOk("service", "ls")).containsOnlyOnce("RolledBack");
   }
 }

@@ -286,7 +286,7 @@ class CliMaintainTest {
   @Test
   void doesNotStopAllReplicasOfAServiceThatCannotBeRebalanced() throws IOException {
     hosts.run(0, "node drain node-1");
-    hosts.run(0, "service create --name wiki --replicas 2 --mount dst=/cache wiki:1");
+    hosts.run(0, "service create --name wiki --replicas 2 --mount src=pages,dst=/pages,ro wiki:1");
 
     assertThat(hosts.run(1, REBOOT)).contains("all replicas of service wiki", "start-first");
     assertThat(hosts.changes()).containsExactly("node-2 reboot");
@@ -294,6 +294,19 @@ class CliMaintainTest {
     hosts.run(0, "service update --update-order start-first wiki");
     hosts.run(0, REBOOT);
     assertThat(hosts.changes()).containsExactly("node-2 reboot", "node-3 reboot");
+  }
+
+  @Test
+  void startFirstDoesNotProtectReplicasWithAnonymousVolumes() {
+    hosts.run(0, "node drain node-1");
+    hosts.run(0, "node drain node-3");
+    hosts.run(
+        0,
+        "service create --name wiki --replicas 2 --update-order start-first --mount dst=/cache wiki:1");
+    hosts.run(0, "node update --availability active node-3");
+
+    assertThat(hosts.run(1, REBOOT)).contains("all replicas of service wiki", "disposable");
+    assertThat(hosts.changes()).isEmpty();
   }
 
   @Test

@@ -68,7 +68,7 @@ class CliPoliciesTest {
 
     assertThat(result.code()).as(result.err()).isZero();
     assertThat(result.err())
-        .contains("follow the policy", "warning: service db runs several tasks");
+        .contains("follow the policy", "warning: the replicas of service db will write");
   }
 
   @Test

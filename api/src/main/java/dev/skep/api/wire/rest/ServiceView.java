@@ -100,6 +100,8 @@ public record ServiceView(
    * @param budget the service's disruption budget, or null if it has none
    * @param imageUpdates describes how the service follows its tag, or is null if it does not
    * @param stackDependencies the items of its stack's {@code x-skep.depends_on}
+   * @param startsFirst whether a task's replacement starts before it stops. That needs the update
+   *     order {@code start-first}, and no data of which a task must be the only writer.
    */
   public record Detail(
       ServiceView service,
@@ -108,7 +110,8 @@ public record ServiceView(
       List<RouteView> routes,
       @Nullable Budget budget,
       @Nullable String imageUpdates,
-      List<String> stackDependencies) {
+      List<String> stackDependencies,
+      boolean startsFirst) {
     public Detail {
       stackDependencies = Immutable.list(stackDependencies);
       addresses = Immutable.list(addresses);

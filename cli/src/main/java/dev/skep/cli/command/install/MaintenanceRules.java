@@ -103,7 +103,7 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
         .findFirst()
         .map(it ->
             ("all replicas of service %s run on this node, and would stop together; give it the"
-                    + " update order start-first, or add --allow-downtime")
+                    + " update order start-first and declare its anonymous volumes disposable, or add --allow-downtime")
                 .formatted(it.name()));
   }
 

@@ -109,12 +109,7 @@ record NodeMaintenance(
   private boolean startsFirst(ServiceView service) {
     return daemon()
         .get(DaemonClient.servicePath(service.id()), ServiceView.Detail.class)
-        .swarm()
-        .at("Spec")
-        .at("UpdateConfig")
-        .at("Order")
-        .text()
-        .equals("start-first");
+        .startsFirst();
   }
 
   private ChangeReport previewDrain(NodeView node) {

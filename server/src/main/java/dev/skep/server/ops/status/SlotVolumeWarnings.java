@@ -4,6 +4,8 @@ import dev.skep.api.model.WarningReason;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.wire.rest.StatusView.Warning;
+import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Names the data of anonymous volumes that a service has continued without. */
@@ -14,7 +16,26 @@ final class SlotVolumeWarnings {
   private SlotVolumeWarnings() {}
 
   static Stream<Warning> of(ClusterState state) {
-    return SlotVolumes.leftBehind(state).stream()
+    List<SlotVolumes.Copy> copies = SlotVolumes.leftBehind(state);
+    String others =
+        copies.stream()
+            .skip(MAX_VOLUMES)
+            .map(copy -> copy.node().meta().name())
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", "));
+    String message =
+        "%d more anonymous volumes have stayed behind on %s; to list them, run 'skep volume ls'"
+            .formatted(copies.size() - MAX_VOLUMES, others);
+    return Stream.concat(
+        describe(copies),
+        others.isEmpty()
+            ? Stream.empty()
+            : Stream.of(Warning.of(WarningReason.VOLUME_LEFT_BEHIND, message)));
+  }
+
+  private static Stream<Warning> describe(List<SlotVolumes.Copy> copies) {
+    return copies.stream()
         .limit(MAX_VOLUMES)
         .map(copy ->
             Warning.of(

@@ -30,6 +30,7 @@ import dev.skep.controllers.health.ServiceProgress;
 import dev.skep.controllers.health.ServiceWaitReason;
 import dev.skep.controllers.health.TaskCounts;
 import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.slots.EffectivePolicy;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -82,7 +83,10 @@ public final class ServiceViews {
         routes,
         DisruptionBudget.of(state, service.id()).map(it -> budget(state, service, it)).orElse(null),
         imageUpdates(health, service),
-        revision(state, service).spec().stackDependencies());
+        revision(state, service).spec().stackDependencies(),
+        EffectivePolicy.of(state, service.id(), revision(state, service).spec(), service.update())
+                .order()
+            == ServiceSpec.UpdatePolicy.Order.START_FIRST);
   }
 
   private static @Nullable String imageUpdates(ClusterHealth health, Service service) {
