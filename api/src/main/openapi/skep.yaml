@@ -7718,7 +7718,7 @@ components:
     ServiceViewDetail:
       description: A service together with its spec.
       type: object
-      required: [service, swarm, addresses, routes, stackDependencies]
+      required: [service, swarm, addresses, routes, stackDependencies, startsFirst]
       properties:
         service:
           $ref: '#/components/schemas/ServiceView'
@@ -7752,6 +7752,10 @@ components:
           items:
             type: string
           description: The items of its stack's `x-skep.depends_on`.
+        startsFirst:
+          type: boolean
+          description: Whether a task's replacement starts before it stops. That needs the update order
+            `start-first`, and no data of which a task must be the only writer.
     ServiceViewOutcome:
       description: The outcome of a change to a service's spec. It remains available after later changes.
       type: object

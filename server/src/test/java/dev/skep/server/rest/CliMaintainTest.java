@@ -297,7 +297,7 @@ class CliMaintainTest {
   }
 
   @Test
-  void startFirstDoesNotProtectReplicasWithAnonymousVolumes() {
+  void startFirstDoesNotProtectReplicasWithAnonymousVolumes() throws IOException {
     hosts.run(0, "node drain node-1");
     hosts.run(0, "node drain node-3");
     hosts.run(

@@ -412,21 +412,23 @@ class PushedImagesApiTest {
   }
 
   @Test
-  void rollbackContinuesWithAWarningIfTheCheckFailsOrHangs() throws IOException {
+  void rollbackRequiresForceIfTheCheckFailsOrHangs() throws IOException {
     deploy(OLD, NEW);
     daemons =
         _ -> {
           throw new IllegalStateException("injected failure");
         };
     assertThat(skep("service", "rollback", "shop_web").stderr())
-        .contains("cannot check", OLD.displayName());
+        .contains("cannot check", OLD.displayName(), "--force");
+    assertThat(currentImage()).isEqualTo(NEW.toString());
+    skep("service", "rollback", "--force", "shop_web").orThrow();
     assertThat(currentImage()).isEqualTo(OLD.toString());
 
     deploy(NEW);
     CompletableFuture<EngineAddress> hanging = new CompletableFuture<>();
     daemons = _ -> hanging;
     assertThat(skep("rollback", "stack", "shop", "--to", "1").stderr()).contains("cannot check");
-    assertThat(currentImage()).isEqualTo(OLD.toString());
+    assertThat(currentImage()).isEqualTo(NEW.toString());
     hanging.cancel(true);
   }
 
