@@ -1,6 +1,5 @@
 # WordPress and its database.
 #
-#   skep node update --label-add storage=yes HOST        # the node that stores posts and uploads
 #   skep apply -f examples/wordpress/stack.yml --wait
 #
 # The blog is published on port 8080 of every node.
@@ -21,7 +20,9 @@ services:
     secrets: [db_password]
     networks: [inside]
     ports: ["8080:80"]
-    volumes: ["uploads:/var/www/html/wp-content/uploads"]
+    volumes:                  # both replicas use the same files
+      - html:/var/www/html
+      - uploads:/var/www/html/wp-content/uploads
     depends_on:
       db: {condition: service_healthy}
     healthcheck:
@@ -30,8 +31,7 @@ services:
       timeout: 10s
       retries: 15             # tolerate database downtime during an update
     deploy:
-      placement:
-        constraints: [node.labels.storage == yes]
+      replicas: 2
       update_config: {order: start-first, failure_action: rollback}
 
   db:
@@ -49,19 +49,14 @@ services:
       interval: 2s
       retries: 30
     stop_grace_period: 1m
-    deploy:
-      placement:
-        constraints: [node.labels.storage == yes]
 
 networks:
   inside: {}
 
 volumes:
   posts: {}
-  # WordPress can share its uploads between the old and the new task, so it opts out of pinning to update start-first.
-  # Its placement constraint keeps it on the node that has the volume.
-  uploads:
-    x-skep: {pin: false}
+  html: {}
+  uploads: {}
 
 secrets:
   db_password:
