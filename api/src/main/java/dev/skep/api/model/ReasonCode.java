@@ -828,7 +828,7 @@ public enum ReasonCode {
       "back-off until {until} because the engine rejected the service's configuration: "
           + "{error}"),
   PREDECESSOR_STOPPING(
-      "The previous task still holds resources or host ports on the best node. After a minute, the task takes another node.",
+      "The previous task still holds resources or host ports on the best node, or has not reported yet whether its image has volumes. The wait ends after a minute.",
       "node",
       "waiting for the previous task to stop on node {node}"),
   QUOTA_IN_USE(

@@ -591,7 +591,8 @@ public record Placement(
       } else {
         boolean routine =
             wait.reason().is(ReasonCode.VOLUME_IN_USE)
-                || wait.reason().is(ReasonCode.VOLUME_MOVING);
+                || wait.reason().is(ReasonCode.VOLUME_MOVING)
+                || wait.reason().is(ReasonCode.PREDECESSOR_STOPPING);
         hold(task, wait.reason(), routine ? Obstacle.VOLUME_IN_USE : Obstacle.VOLUME_UNAVAILABLE);
         Optional.ofNullable(wait.until()).ifPresent(deadlines::add);
       }

@@ -14,6 +14,7 @@ import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.TaskData;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotVolumeName;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
@@ -142,7 +143,24 @@ public final class SlotVolumeHandover {
             : Stream.empty();
     return Stream.concat(inUse, unbound)
         .findFirst()
-        .map(name -> new Wait(VolumeWaitReasons.inUse(name, node.get()), null));
+        .map(name -> new Wait(VolumeWaitReasons.inUse(name, node.get()), null))
+        .or(() -> awaitReport(previous, node.get()));
+  }
+
+  /** Only its node knows whether a task that has not reported a container has an image's volume. */
+  private Optional<Wait> awaitReport(Task previous, Node node) {
+    boolean unknown =
+        previous.occupiesNode()
+            && !previous.shouldRun()
+            && TaskState.READY.isAfter(previous.state())
+            && previous.status().container() == null
+            && !node.isDown()
+            && SlotVolumes.applyTo(state, task.service());
+    return unknown
+        ? until(
+            task.meta().createdAt().plus(Placement.PREDECESSOR_TIMEOUT),
+            ReasonCode.PREDECESSOR_STOPPING.of(node.meta().name()))
+        : Optional.empty();
   }
 
   /** Returns the volumes of a task that has not reported a container yet, but may have one. */

@@ -46,11 +46,15 @@ class SlotVolumeTest {
   }
 
   private Task addTask(String name) {
+    return addTask("db", name);
+  }
+
+  private Task addTask(String service, String name) {
     Task task =
         Task.pending(
             Samples.id(name),
-            fixture.service("db").id(),
-            fixture.service("db").revision(),
+            fixture.service(service).id(),
+            fixture.service(service).revision(),
             1,
             TaskState.RUNNING);
     fixture.put(task);
@@ -118,6 +122,21 @@ class SlotVolumeTest {
 
     assertThat(next().node()).isNull();
     assertThat(fixture.waitReason(next().id())).contains("previous task to stop using");
+  }
+
+  @Test
+  void nextTaskWaitsAMinuteForAPredecessorWhoseVolumesAreUnknown() {
+    fixture.service("cache", 1);
+    Task first = addTask("cache", "preparing");
+    fixture.placeTask(first, "n2", TaskState.PREPARING);
+    fixture.apply(new Mutation.SetDesiredState(first.id(), TaskState.SHUTDOWN));
+    addTask("cache", "second");
+    schedule();
+    assertThat(fixture.waitReason(next().id())).contains("previous task to stop on node n2");
+
+    fixture.advanceTime(Duration.ofMinutes(1));
+    schedule();
+    assertThat(next().node()).isNotNull();
   }
 
   @Test

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,8 +57,19 @@ final class AcknowledgedWriteInvariant implements Invariant {
   /** The position of a task among all assignments, and the losses of its node at that time. */
   private record Assignment(int order, int losses) {}
 
+  /**
+   * A container that has acknowledged writes.
+   *
+   * @param late whether it had new files in an image's volume, and was reported so late that its
+   *     successor could be assigned without them
+   */
   private record Writer(
-      Id task, Id node, Container container, SimVolume files, Assignment assignment) {}
+      Id task,
+      Id node,
+      Container container,
+      SimVolume files,
+      Assignment assignment,
+      boolean late) {}
 
   AcknowledgedWriteInvariant(SimWorld world) {
     this.world = world;
@@ -115,7 +127,14 @@ final class AcknowledgedWriteInvariant implements Invariant {
     if (position > 0) {
       checkSuccession(state, place, earlier.get(position - 1), container, files);
     }
-    earlier.add(position, new Writer(task.id(), task.node(), container, files, assignment));
+    boolean late =
+        task.spec().container().mounts().stream().noneMatch(it -> it.target().equals(path))
+            && earlier.stream().noneMatch(it -> has(files, it))
+            && state
+                .tasksInSlot(task.service(), state.task(task.id()).orElseThrow().slotKey())
+                .flatMap(it -> Stream.ofNullable(assignments.get(it.id())))
+                .anyMatch(it -> it.order() > assignment.order());
+    earlier.add(position, new Writer(task.id(), task.node(), container, files, assignment, late));
   }
 
   private void checkSuccession(
@@ -127,7 +146,9 @@ final class AcknowledgedWriteInvariant implements Invariant {
     if (has(files, previous)) {
       observed.add(place.service() + (sameNode ? " stayed" : " traveled"));
     } else if (place.path().equals(OWN)
-        && (lost || losses.keySet().stream().anyMatch(node -> hadCopy(node, previous)))) {
+        && (lost
+            || previous.late()
+            || losses.keySet().stream().anyMatch(node -> hadCopy(node, previous)))) {
       observed.add(place.service() + " started over");
     } else {
       throw new InvariantViolation(
@@ -147,6 +168,22 @@ final class AcknowledgedWriteInvariant implements Invariant {
   private static boolean has(SimVolume copy, Writer writer) {
     Content written = writer.container().writtenTo(writer.files());
     return !copy.incomplete && copy.content.includes(written);
+  }
+
+  /** A prune can find a new volume unused before its node has confirmed the binding. */
+  @Override
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    boolean confirmed =
+        world
+            .consensus()
+            .state()
+            .volumeByName(volume.name)
+            .filter(it -> it.node() == null || it.expectedStamp().isPresent())
+            .isPresent();
+    if (!confirmed) {
+      writers.values().forEach(all -> all.removeIf(writer -> writer.files().equals(volume)));
+      writers.values().removeIf(List::isEmpty);
+    }
   }
 
   @Override

@@ -419,9 +419,10 @@ final class SimAgent {
         tasks.remove(id);
       }
       if (task.isCleanedUp() || task.isTerminal()) {
-        // A pinned task may have waited for its container.
+        // A task with the same volumes may have waited for its container.
         List.copyOf(tasks.values()).stream()
-            .filter(it -> it.assigned().pinned() && !it.isUnassigned())
+            .filter(it -> it.assigned().pinned() || it.assigned().inheritsVolumes())
+            .filter(it -> !it.isUnassigned())
             .forEach(AgentTask::advance);
       }
     }

@@ -49,7 +49,7 @@ final class SimCopyCleanup extends SimLeaderActivity {
       return;
     }
     // The original can be gone before its node has reported that.
-    if (isUnlucky(0.3) && !host.engine().isInUse(name)) {
+    if (isUnlucky(0.3) && world.faultSettings().removesGuards && !host.engine().isInUse(name)) {
       host.engine()
           .volume(name)
           .ifPresent(original -> {
