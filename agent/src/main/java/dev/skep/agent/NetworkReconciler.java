@@ -276,11 +276,21 @@ final class NetworkReconciler {
     return errorSuffix.isEmpty() ? "" : ": " + errorSuffix;
   }
 
+  /** A network that is being removed is not ready, even if a later update brings it back. */
+  private synchronized NodeNetworks beginReconciliation() {
+    usable =
+        desired.overlays().stream()
+            .map(Overlay::id)
+            .filter(usable::contains)
+            .collect(Collectors.toSet());
+    return desired;
+  }
+
   private void reconcile() {
     if (scheduler.isStopped()) {
       return;
     }
-    NodeNetworks target = desiredState();
+    NodeNetworks target = beginReconciliation();
     @Nullable String failure = null;
     Map<Id, String> failedNetworks = new HashMap<>();
     boolean completed = true;

@@ -17,12 +17,16 @@ final class FakeDataPlane implements DataPlane {
   private volatile @Nullable NodeNetworks preloaded;
   private volatile String failure = "";
   private volatile Map<Id, String> rejected = Map.of();
+  private volatile Runnable duringNext = () -> {};
 
   @Override
   public CompletionStage<Drift> reconcile(NodeNetworks desired) {
     if (!failure.isEmpty()) {
       return CompletableFuture.failedFuture(new IllegalStateException(failure));
     }
+    Runnable action = duringNext;
+    duringNext = () -> {};
+    action.run();
     applied = desired;
     if (!rejected.isEmpty()) {
       return CompletableFuture.failedFuture(
@@ -51,6 +55,11 @@ final class FakeDataPlane implements DataPlane {
    */
   Optional<NodeNetworks> applied() {
     return Optional.ofNullable(applied);
+  }
+
+  /** Runs an action while the next reconciliation is in progress. */
+  void duringNextReconciliation(Runnable action) {
+    duringNext = action;
   }
 
   /** Causes subsequent reconciliations to reject the given networks with the given reasons. */

@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,23 @@ class NetworksTest {
     assertThat(node.agent.networkRevision()).isEqualTo(7);
 
     node.agent.networks(networksMessage(2, 8, BACK));
+    assertThat(node.state(task)).isEqualTo("running");
+  }
+
+  @Test
+  void taskWaitsForANetworkThatReturnsWhileItIsBeingRemoved() {
+    AssignedTask task = onNetwork(1, FRONT);
+    node.agent.networks(networksMessage(1, 7, FRONT));
+    List<String> messages = new ArrayList<>();
+    node.dataPlane.duringNextReconciliation(() -> {
+      node.agent.networks(networksMessage(1, 9, FRONT));
+      node.agent.assign(fullAssignment(task));
+      messages.add(node.status(task).message());
+    });
+
+    node.agent.networks(networksMessage(1, 8));
+
+    assertThat(messages).containsExactly("waiting for network front");
     assertThat(node.state(task)).isEqualTo("running");
   }
 

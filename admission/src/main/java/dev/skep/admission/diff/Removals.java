@@ -5,7 +5,9 @@ import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.volume.OwnedVolumes;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -51,17 +53,25 @@ public final class Removals {
     return all;
   }
 
-  /** Returns the named volumes of a service that keep their data when its stack is removed. */
+  /** Returns the volumes of a service that keep their data when its stack is removed. */
   public static Stream<String> keptVolumes(ClusterState state, ServiceSpec spec) {
-    return spec.task().container().mounts().stream()
-        .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty())
-        .filter(mount -> !mayExpire(state, spec, mount))
-        .map(Mount::source);
+    Stream<String> named =
+        spec.task().container().mounts().stream()
+            .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty())
+            .filter(mount -> !mayExpire(state, spec, mount))
+            .map(Mount::source);
+    return expires(state, spec)
+        ? named
+        : Stream.concat(
+            named, SlotVolumes.ofServiceName(state, spec.name()).stream().map(Volume::name));
+  }
+
+  private static boolean expires(ClusterState state, ServiceSpec spec) {
+    return state.stackByName(Stack.nameIn(spec.labels())).map(Stack::expiry).isPresent();
   }
 
   private static boolean mayExpire(ClusterState state, ServiceSpec spec, Mount volume) {
-    return state.stackByName(Stack.nameIn(spec.labels())).map(Stack::expiry).isPresent()
-        && OwnedVolumes.findSharing(spec, volume).isEmpty();
+    return expires(state, spec) && OwnedVolumes.findSharing(spec, volume).isEmpty();
   }
 
   private static String fateOf(ClusterState state, ServiceSpec spec, Mount volume) {

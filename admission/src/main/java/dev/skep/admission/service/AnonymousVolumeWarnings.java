@@ -10,11 +10,25 @@ import dev.skep.api.state.DataMount;
 import dev.skep.api.state.DataMount.Storage;
 import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.TaskData;
+import java.util.List;
 import java.util.stream.Stream;
 
-/** Explains how the anonymous volumes of a running service affect its update. */
+/** Explains how a change affects the anonymous volumes of a service. */
 final class AnonymousVolumeWarnings {
   private AnonymousVolumeWarnings() {}
+
+  /** Returns a warning if a removed service with the same name has left anonymous volumes. */
+  static Stream<String> ofCreation(ClusterState state, String service) {
+    List<Volume> left = SlotVolumes.ofServiceName(state, service);
+    String others = left.size() > 1 ? " (and %d more)".formatted(left.size() - 1) : "";
+    return left.stream()
+        .limit(1)
+        .map(volume ->
+            ("service %s starts with new anonymous volumes; the data of the removed service remains"
+                    + " in volume %s%s, which you can mount as an external volume, or delete with"
+                    + " 'skep volume rm'")
+                .formatted(service, volume.name(), others));
+  }
 
   /** Returns the warnings for a change that replaces the tasks of a service. */
   static Stream<String> of(ClusterState state, Id service, ServiceSpec next) {

@@ -61,7 +61,7 @@ public final class ServiceAdmission {
       throw alreadyExists(spec.name());
     }
     // Do not report the fields, because the user has just specified them.
-    ServiceWriter.create(tx, spec, List.of());
+    ServiceWriter.create(state, tx, spec, List.of());
     warnIfStackExpires(state, tx, spec);
     PortTransfers.checkAndReorder(state, tx);
     PlacementAdmission.check(state, tx);

@@ -35,13 +35,14 @@ public final class ServiceWriter {
    * @param fields the fields to report to the user
    */
   public static ServiceRevision create(
-      TransactionBuilder tx, ServiceSpec spec, List<FieldChange> fields) {
+      ClusterState state, TransactionBuilder tx, ServiceSpec spec, List<FieldChange> fields) {
     Id id = tx.newId(Kind.SERVICE, spec.name());
     ServiceRevision first =
         ServiceRevision.of(tx.newId(Kind.SERVICE_REVISION, spec.name()), id, 1, spec)
             .withCause(tx.cause());
     tx.mutate(new Mutation.Put(first));
     warn(tx, VolumeWarnings.of(id, spec).stream());
+    warn(tx, AnonymousVolumeWarnings.ofCreation(state, spec.name()));
     tx.create(Service.create(Metadata.of(id, spec.name(), spec.labels()), first.id()), fields);
     return first;
   }

@@ -144,7 +144,8 @@ final class StackServices {
   private void apply(ServiceSpec spec) {
     Optional<Service> existing = state.serviceByName(spec.name());
     if (existing.isEmpty()) {
-      revisions.put(spec.name(), ServiceWriter.create(tx, spec, FieldDiff.created(spec)).id());
+      revisions.put(
+          spec.name(), ServiceWriter.create(state, tx, spec, FieldDiff.created(spec)).id());
       return;
     }
     Service service = existing.get();

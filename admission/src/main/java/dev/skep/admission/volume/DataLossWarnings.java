@@ -57,6 +57,11 @@ public final class DataLossWarnings {
     Optional<Node> node = Optional.ofNullable(volume.node()).flatMap(state::node);
     if (volume.node() == null) {
       return harm(unboundAndUnavailable(name), ifLost(state, name), loss);
+    } else if (SlotVolumes.isHeldOnlyBySlot(state, volume)) {
+      return harm(
+          "volume %s on node %s has the data of an anonymous volume."
+              .formatted(name, volume.hostname()),
+          "After a release, the next task starts without that data, which remains on the node.");
     } else if (VolumeBinding.of(volume) instanceof VolumeBinding.Outdated(_, VolumeStamp newer)) {
       return harm(outdated(volume, newer), loss);
     } else if (node.filter(it -> !it.isDown()).isEmpty()) {

@@ -17,7 +17,9 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DataMount;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.FailoverAssessment;
@@ -50,6 +52,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +116,24 @@ public final class FailoverAdmission {
         round.capturedAt(),
         List.copyOf(risks),
         risks.stream().map(risk -> describe(state, name, round.capturedAt(), risk)).toList());
+  }
+
+  /** Names the anonymous volumes that a group's writers leave behind. They need no force. */
+  public static Stream<String> describeOtherData(ClusterState state, List<Volume> group) {
+    return Failovers.primary(state, group).filter(Node::isDown).stream()
+        .flatMap(_ -> Failovers.writers(state, group).stream())
+        .flatMap(task ->
+            state.spec(task.service()).stream()
+                .flatMap(spec ->
+                    TaskData.ofTasks(spec, Stream.of(task))
+                        .kept(DataMount.Storage.ANONYMOUS_VOLUME)
+                        .stream()
+                        .map(mount ->
+                            "service %s starts with an empty %s, because an anonymous volume has no standby copy; its data stays on node %s"
+                                .formatted(
+                                    spec.name(), mount.target(), group.getFirst().hostname()))))
+        .distinct()
+        .sorted();
   }
 
   private static RejectedException rejection(ClusterState state, Volume volume, Obstacle obstacle) {

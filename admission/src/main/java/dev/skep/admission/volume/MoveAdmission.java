@@ -18,6 +18,7 @@ import dev.skep.api.model.Volume.Move.Phase;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
@@ -36,6 +37,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,11 +118,17 @@ public final class MoveAdmission {
     requireMovable(state, volume);
     requireAvailable(target);
     requireAllCopiesKnown(state, name);
+    Optional<Node> leftBehind = SlotVolumes.findReleasedCopy(state, name);
     List<Node> others =
-        VolumeLookup.holders(state, name).stream()
-            .filter(other -> !other.equals(target) && !volume.releasedNodes().contains(other.id()))
+        leftBehind
+            .map(Stream::of)
+            .orElseGet(() ->
+                VolumeLookup.holders(state, name).stream()
+                    .filter(other -> !volume.releasedNodes().contains(other.id())))
+            .filter(other -> !other.equals(target))
             .toList();
     if (volume.node() == null
+        && leftBehind.map(target::equals).orElse(true)
         && target.description().hasLocalVolume(name)
         && (!replace || others.isEmpty())) {
       VolumeLookup.store(state, tx, volume.boundTo(target));

@@ -14,6 +14,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.IncompleteCopies;
@@ -44,12 +45,15 @@ public final class VolumeAdmission {
     @Nullable Id bound = volume.node();
     if (bound != null) {
       Optional<Node> live = state.node(bound).filter(node -> !VolumeLookup.isDown(node));
-      if (volume.isMissingOrOutdated()) {
+      // A slot can continue without a volume that cannot follow it from an intact node.
+      boolean staysBehind = SlotVolumes.isHeldOnlyBySlot(state, volume);
+      if (volume.isMissingOrOutdated() || staysBehind) {
         live.ifPresent(node -> VolumeLookup.requireUnused(state, node, name));
       } else {
         live.ifPresent(node -> requireLost(state, node, name));
       }
-      Volume released = volume.released(live.isPresent() ? List.of() : List.of(bound));
+      Volume released =
+          volume.released(live.isPresent() && !staysBehind ? List.of() : List.of(bound));
       DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
       tx.update(volume, released);
       return tx.event(volume, EventReason.VOLUME_RELEASED, "released on node " + volume.hostname())

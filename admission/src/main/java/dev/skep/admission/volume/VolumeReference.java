@@ -66,7 +66,9 @@ public final class VolumeReference {
     if (name == null) {
       throw new RejectedException(
           new Rejection.NotFound(
-              "service %s has no local volume at %s".formatted(service, Strings.oneLine(path)),
+              "service %s has no local volume at %s%s"
+                  .formatted(
+                      service, Strings.oneLine(path), slot.map(it -> " in slot " + it).orElse("")),
               question(volumes.keySet().stream().map(it -> service + ":" + it))));
     } else if (slot.isEmpty()
         && owner.spec().replicas().orElse(1) > 1

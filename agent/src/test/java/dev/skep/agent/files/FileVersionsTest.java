@@ -57,7 +57,7 @@ class FileVersionsTest {
 
     assertThat(deploy("one", 0644)).hasContent("written");
     // A move copies only the data directory.
-    AtomicFile.deleteTree(mounted.getParent());
+    AtomicFile.deleteTree(mounted.resolveSibling(""));
     assertThat(deploy("one", 0644)).hasContent("written");
     assertThat(modeOf(mounted)).isEqualTo(0600);
   }

@@ -144,6 +144,43 @@ public final class SlotVolumes {
         .flatMap(name -> serviceOf(state, name).map(it -> new Copy(node, name, it)).stream());
   }
 
+  /**
+   * Returns the node that a slot volume was left behind on, if it still has the data. Other copies
+   * are the sources of earlier moves. Unlike a released pinned volume, nothing has replaced it.
+   */
+  public static Optional<Node> findReleasedCopy(ClusterState state, String name) {
+    return state.volumeByName(name).filter(it -> it.node() == null && isSlotVolume(name)).stream()
+        .flatMap(volume -> volume.releasedNodes().reversed().stream())
+        .flatMap(node -> state.node(node).stream())
+        .filter(node -> node.description().hasLocalVolume(name))
+        .findFirst();
+  }
+
+  /** Returns whether an intact volume is a slot volume that no service mounts by its name. */
+  public static boolean isHeldOnlyBySlot(ClusterState state, Volume volume) {
+    return isSlotVolume(volume.name())
+        && !volume.isMissingOrOutdated()
+        && !VolumeUse.isMounted(state, volume.name());
+  }
+
+  /** Returns the bound slot volumes of all services that have had a name, sorted by name. */
+  public static List<Volume> ofServiceName(ClusterState state, String service) {
+    return state
+        .volumes()
+        .filter(volume -> volume.node() != null && volume.name().startsWith(service))
+        .filter(volume ->
+            SlotVolumeName.parse(volume.name())
+                .filter(it -> it.service().equals(service))
+                .isPresent())
+        .filter(volume ->
+            Optional.ofNullable(volume.node())
+                .flatMap(state::node)
+                .filter(node -> node.description().hasLocalVolume(volume.name()))
+                .isPresent())
+        .sorted(Comparator.comparing(Volume::name))
+        .toList();
+  }
+
   /** Returns the service of a slot volume, unless it has been removed. */
   public static Optional<Service> serviceOf(ClusterState state, SlotVolumeName name) {
     return state.serviceByName(name.service()).filter(service -> name.belongsTo(service.id()));

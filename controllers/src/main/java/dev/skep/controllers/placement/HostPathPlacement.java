@@ -121,6 +121,7 @@ final class HostPathPlacement {
       List<Node> holders =
           eligibleNodes().filter(node -> used.contains(node.id()) || hasFiles(node, path)).toList();
       if (holders.isEmpty()) {
+        avoidMissing(path);
         return;
       }
       restrictToHolders(path, holders);
@@ -128,6 +129,17 @@ final class HostPathPlacement {
         block(
             ReasonCode.HOST_PATH_AMBIGUOUS.of(
                 path, VolumeWaitReasons.hostnames(files.nodes()), spec.name()));
+      }
+    }
+
+    /** The engine rejects a bind mount whose source does not exist. */
+    private void avoidMissing(String path) {
+      List<Node> prepared =
+          eligibleNodes().filter(it -> HostPathFindings.on(it, path) == Content.EMPTY).toList();
+      if (requirement instanceof AnyNode
+          && prepared.stream().anyMatch(Node::acceptsTasks)
+          && eligibleNodes().anyMatch(it -> HostPathFindings.on(it, path) == Content.MISSING)) {
+        restrictToHolders(path, prepared);
       }
     }
 

@@ -158,7 +158,7 @@ public final class SlotVolumeHandover {
             && SlotVolumes.applyTo(state, task.service());
     return unknown
         ? until(
-            task.meta().createdAt().plus(Placement.PREDECESSOR_TIMEOUT),
+            previous.status().at().plus(Placement.PREDECESSOR_TIMEOUT),
             ReasonCode.PREDECESSOR_STOPPING.of(node.meta().name()))
         : Optional.empty();
   }

@@ -32,6 +32,10 @@ public final class VolumeCopies {
    * hosts that have joined again do not.
    */
   static List<Node> holders(ClusterState state, String name) {
+    Optional<Node> leftBehind = SlotVolumes.findReleasedCopy(state, name);
+    if (leftBehind.isPresent()) {
+      return List.of(leftBehind.get());
+    }
     Optional<Volume> volume = state.volumeByName(name);
     List<Node> listing =
         state.nodesById().stream()
@@ -40,8 +44,6 @@ public final class VolumeCopies {
                 volume
                     .filter(
                         it -> it.releasedNodes().contains(node.id()) && !wasBoundAgain(it, node))
-                    // A task mounts a slot volume by its name only to continue with that data.
-                    .filter(_ -> !SlotVolumes.isSlotVolume(name))
                     .isEmpty())
             .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();

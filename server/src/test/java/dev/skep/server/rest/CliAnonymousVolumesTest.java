@@ -90,6 +90,31 @@ class CliAnonymousVolumesTest {
   }
 
   @Test
+  void newServiceWithTheSameNameNamesTheOldData() {
+    run(0, "service rm db");
+    Polling.until(() -> manager.store().state().services().findAny().isEmpty());
+
+    assertThat(run(0, "service create -d --name=db db:1").err())
+        .contains("starts with new anonymous volumes", volume);
+  }
+
+  @Test
+  void releasedVolumeMovesFromItsNodeAndNotFromAnEarlierOne() {
+    run(0, "node drain node-1");
+    run(0, "node update --availability active node-1");
+    byte[] later = FakeVolumeStore.archive("later", _ -> {});
+    run(0, "service scale db=0");
+    Polling.until(() -> manager.store().state().tasks().noneMatch(Task::occupiesNode));
+    manager.volumes(OTHER).put(volume, later);
+    assertThat(run(1, "volume release " + volume).err()).contains("starts without", "--force");
+    run(0, "volume release --force " + volume);
+
+    assertThat(run(1, "volume move " + volume + " node-1").err()).contains("--replace");
+    run(0, "volume move --replace " + volume + " node-1");
+    assertThat(manager.volumes(SELF).get(volume)).isEqualTo(later);
+  }
+
+  @Test
   void volumeInUseCannotBeDeleted() {
     assertThat(cli.skep("volume", "rm", "--force", volume).err()).contains("in use by service db");
   }

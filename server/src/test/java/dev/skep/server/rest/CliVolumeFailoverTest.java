@@ -185,6 +185,17 @@ class CliVolumeFailoverTest {
   }
 
   @Test
+  void failoverNamesTheAnonymousVolumeThatStaysBehind() throws Exception {
+    deploy(MANUAL);
+    run("service update --mount-add=dst=/cache shop_db");
+    awaitRunningOn(OTHER);
+    failPrimary();
+
+    assertThat(cli.skep("volume", "failover", "--dry-run", "data").err())
+        .contains("service shop_db starts with an empty /cache", "stays on node node-2");
+  }
+
+  @Test
   void failsOverWithForceAndKeepsTheDataOfThePrimary() throws Exception {
     deploy(MANUAL);
     assertThat(rejected("volume failover --force data")).contains("'skep volume switchover data'");

@@ -149,6 +149,15 @@ class HostPathPinTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void firstTaskGoesToTheNodeThatHasTheDirectory(String node) {
+    Finding missing = Finding.of(Content.MISSING);
+    deploy(node.equals("n1") ? EMPTY : missing, node.equals("n2") ? EMPTY : missing);
+
+    assertThat(runningOn()).containsExactly(node);
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void taskWaitsForItsDrainedNode(int level) {
     deployOnSecondNode(level, SpecModifier.startFirst());

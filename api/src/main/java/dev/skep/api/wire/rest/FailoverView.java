@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param node the hostname of that node
  * @param capturedAt the copy has every write that was acknowledged before this time
  * @param downSince the time at which the primary went down, or null if it is up or was removed
- * @param warnings the risks for which the start requires force
+ * @param warnings the risks for which the start requires force, followed by the data that stays
+ *     behind
  */
 public record FailoverView(
     List<String> volumes,

@@ -71,6 +71,9 @@ final class VolumeFailoverCommand extends ClientCommand {
                 ForceOption.addTo(path, force),
                 new FailoverView.Request(planned.capturedAt()),
                 FailoverView.class);
+    if (!force) {
+      failover.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
+    }
     println("Failing over from %s to %s".formatted(failover.primary(), failover.node()));
     if (detach) {
       return ok();

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Previews and starts the failover of a volume to its standby copy. */
@@ -59,6 +60,8 @@ public final class FailoverOperations {
         VolumeLookup.hostname(state, preview.target()),
         preview.capturedAt(),
         Failovers.primary(state, group).map(node -> node.status().downSince()).orElse(null),
-        preview.warnings());
+        Stream.concat(
+                preview.warnings().stream(), FailoverAdmission.describeOtherData(state, group))
+            .toList());
   }
 }

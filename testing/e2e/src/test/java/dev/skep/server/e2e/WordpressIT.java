@@ -10,6 +10,7 @@ import dev.skep.testbed.Host;
 import dev.skep.testbed.Repository;
 import dev.skep.testbed.WebPageClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -19,12 +20,19 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the unmodified {@code examples/wordpress} stack with its standby copies. */
+/** Runs the unmodified {@code examples/wordpress} stack with standby copies. */
 class WordpressIT {
   private static final Path EXAMPLE = Repository.resolve("examples", "wordpress");
   private static final String ACCOUNT =
       "weblog_title=Bees&user_name=keeper&admin_password=honey&admin_password2=honey&pw_weak=on"
           + "&admin_email=keeper@example.org";
+
+  private static final String STANDBY =
+      """
+      services:
+        blog: {x-skep: {standby: {every: 15s}}}
+        db: {x-skep: {standby: {every: 15s}}}
+      """;
 
   /** An XML-RPC request that publishes a post. */
   private static final String POST =
@@ -123,9 +131,10 @@ class WordpressIT {
     skep(manager, command.split(" ", -1)).orThrow();
   }
 
-  private void apply(Map<String, String> images) {
+  private void apply(Map<String, String> images) throws IOException {
     String stack = EXAMPLE.resolve("stack.yml").toString();
-    String standby = EXAMPLE.resolve("standby.yml").toString();
+    String standby =
+        Files.writeString(manager.directory().resolve("standby.yml"), STANDBY).toString();
     skep(manager, images, "apply", "-f", stack, "-f", standby, "--wait").orThrow();
   }
 
