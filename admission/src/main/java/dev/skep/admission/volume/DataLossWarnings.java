@@ -259,12 +259,16 @@ public final class DataLossWarnings {
   }
 
   /** Returns the warning for a move that replaces a copy that is not known to be older. */
-  static Optional<AdmissionWarning> ofReplacement(Volume volume, Node target) {
+  static Optional<AdmissionWarning> ofReplacement(ClusterState state, Volume volume, Node target) {
     String host = target.meta().name();
     if (!target.description().hasLocalVolume(volume.name())) {
       return Optional.empty();
     }
     Order order = HistoryPosition.of(volume, target).compareWith(new HistoryPosition.Primary());
+    if (order != Order.DIVERGED && SlotVolumes.findReleasedCopy(state, volume.name()).isPresent()) {
+      // The slot used this copy before it moved to the node that is now the source.
+      return Optional.empty();
+    }
     return volume.node() != null || order == Order.DIVERGED
         ? ofOrder(order, volume.name(), host)
         : harm(

@@ -220,7 +220,7 @@ public final class MoveAdmission {
         target,
         volume.name(),
         move.replace() || Switchovers.hasReusableCopy(volume, target));
-    DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
+    DataLossWarnings.ofReplacement(state, volume, target).ifPresent(tx::warn);
     DataLossWarnings.ofRunningJobs(state, volume.name(), "the move waits for it to finish")
         .forEach(tx::warn);
     if (state.volumeByName(volume.name()).isEmpty()) {
