@@ -889,7 +889,7 @@ class DockerRuntimeIT {
   }
 
   @Test
-  void startsTaskWithThreeEngineCallsPlusThreeForAVolume() throws IOException {
+  void startsTaskWithFourEngineCallsPlusTwoForAVolume() throws IOException {
     AssignedTask first = pause(1);
     AssignedTask plain = pause(2);
     Mount volume =
@@ -908,13 +908,14 @@ class DockerRuntimeIT {
       node.awaitState(plain, "running");
       assertThat(calls.drainCalls())
           .containsExactly(
+              "GET /images/" + plain.spec().container().image() + "/json",
               "POST /containers/create?name=" + plain.name(),
               "POST /containers/" + plain.name() + "/start",
               "GET /containers/" + plain.name() + "/json");
 
       node.agent.assign(incrementalAssignment(3, withVolume));
       node.awaitState(withVolume, "running");
-      // Two more calls read the volumes that the image declares, and look for other writers.
+      // Two more calls inspect the volume, and look for other writers.
       assertThat(calls.drainCalls())
           .hasSize(6)
           .contains("GET /volumes/" + fixture.uniqueName("counted"));

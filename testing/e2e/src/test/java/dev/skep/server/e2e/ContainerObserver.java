@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
@@ -109,7 +110,9 @@ final class ContainerObserver {
         if (!value.isEmpty()) {
           observed.put(
               service + ": " + aspect,
-              value.replaceAll("[0-9a-f]{64}", "ID").replace(shortId, "ID"));
+              (SlotVolumes.isSlotVolume(value) ? "ID" : value)
+                  .replaceAll("[0-9a-f]{64}", "ID")
+                  .replace(shortId, "ID"));
         }
       });
     }
