@@ -1,5 +1,6 @@
 package dev.skep.admission.volume;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.BudgetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
@@ -8,6 +9,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.BudgetOverride;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -128,9 +130,15 @@ public final class MoveAdmission {
             .filter(other -> !other.equals(target))
             .toList();
     if (volume.node() == null
-        && leftBehind.map(target::equals).orElse(true)
+        && leftBehind.filter(it -> !it.equals(target) && !it.isDown()).isEmpty()
         && target.description().hasLocalVolume(name)
         && (!replace || others.isEmpty())) {
+      leftBehind
+          .filter(it -> !it.equals(target))
+          .map(it ->
+              "the latest data of volume %s is on node %s, which is down; the copy on node %s is older"
+                  .formatted(name, it.meta().name(), target.meta().name()))
+          .ifPresent(message -> tx.warn(new AdmissionWarning(ChangeRisk.DATA_LOSS, message, true)));
       VolumeLookup.store(state, tx, volume.boundTo(target));
       return tx.event(
               volume, EventReason.VOLUME_BOUND, "bound to the copy on node " + target.meta().name())
@@ -217,6 +225,7 @@ public final class MoveAdmission {
         });
     requireVacant(
         state,
+        source,
         target,
         volume.name(),
         move.replace() || Switchovers.hasReusableCopy(volume, target));
@@ -352,7 +361,8 @@ public final class MoveAdmission {
     }
   }
 
-  private static void requireVacant(ClusterState state, Node target, String name, boolean replace) {
+  private static void requireVacant(
+      ClusterState state, Node source, Node target, String name, boolean replace) {
     @Nullable VolumeInventory inventory = target.description().volumes();
     if (inventory != null && inventory.nonLocal().contains(name)) {
       throw Rejection.failedPrecondition(
@@ -365,7 +375,8 @@ public final class MoveAdmission {
       throw Rejection.failedPrecondition(
           "node %s already has a volume named %s, for example from before an earlier move"
               .formatted(target.meta().name(), name),
-          "Choose another node, or add --replace to delete that volume and copy the current data.");
+          "Choose another node, or add --replace to delete that volume and copy the current data from node %s."
+              .formatted(source.meta().name()));
     }
   }
 

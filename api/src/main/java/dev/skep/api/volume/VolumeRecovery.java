@@ -9,6 +9,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.Kind;
 import java.time.Duration;
 import java.time.Instant;
@@ -188,6 +189,10 @@ public final class VolumeRecovery {
       case PREVIOUS, UNKNOWN ->
           bound.isEmpty()
               ? Optional.of(move)
+                  .filter(_ ->
+                      SlotVolumes.findReleasedCopy(state, name)
+                          .filter(it -> !it.isDown())
+                          .isEmpty())
               : bound
                   .filter(it -> Failovers.isPrimaryLost(state, List.of(it)))
                   .map(_ -> afterPowerOff(release + " && " + move, lostNode(state, name)));

@@ -147,13 +147,13 @@ public final class SlotVolumeHandover {
         .or(() -> awaitReport(previous, node.get()));
   }
 
-  /** Only its node knows whether a task that has not reported a container has an image's volume. */
+  /** Only its node knows whether a task that has not reported a process has an image's volume. */
   private Optional<Wait> awaitReport(Task previous, Node node) {
     boolean unknown =
         previous.occupiesNode()
             && !previous.shouldRun()
-            && TaskState.READY.isAfter(previous.state())
-            && previous.status().container() == null
+            && TaskState.RUNNING.isAfter(previous.state())
+            && Stream.ofNullable(previous.status().container()).noneMatch(it -> it.pid() > 0)
             && !node.isDown()
             && SlotVolumes.applyTo(state, task.service());
     return unknown

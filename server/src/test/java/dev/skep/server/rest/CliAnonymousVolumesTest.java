@@ -109,7 +109,8 @@ class CliAnonymousVolumesTest {
     assertThat(run(1, "volume release " + volume).err()).contains("starts without", "--force");
     run(0, "volume release --force " + volume);
 
-    assertThat(run(1, "volume move " + volume + " node-1").err()).contains("--replace");
+    assertThat(run(1, "volume move " + volume + " node-1").err())
+        .contains("--replace", "from node node-2");
     run(0, "volume move --replace " + volume + " node-1");
     assertThat(manager.volumes(SELF).get(volume)).isEqualTo(later);
   }
