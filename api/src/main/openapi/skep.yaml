@@ -5391,7 +5391,7 @@ components:
           type: array
           items:
             type: string
-          description: The risks for which the start requires force.
+          description: The risks for which the start requires force, followed by the data that stays behind.
     FailoverViewRequest:
       description: A request to start a failover.
       type: object
