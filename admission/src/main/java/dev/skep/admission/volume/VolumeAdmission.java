@@ -34,9 +34,9 @@ public final class VolumeAdmission {
   private VolumeAdmission() {}
 
   /**
-   * Gives up a volume whose node is down, has left the cluster, or does not have its current data.
-   * Its tasks can then start on another node. No data is deleted, but the request requires force if
-   * it abandons any.
+   * Gives up a volume whose node is down, has left the cluster, or does not have its current data,
+   * or a slot volume that no task uses. Its tasks can then start on another node. No data is
+   * deleted, but the request requires force if it abandons any.
    */
   public static AdmittedRequest release(ClusterState state, Request request, String name) {
     TransactionBuilder tx = new TransactionBuilder(request, "volume release");

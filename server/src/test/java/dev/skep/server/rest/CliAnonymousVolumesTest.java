@@ -4,6 +4,7 @@ import static dev.skep.server.rest.InMemoryManager.OTHER;
 import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -12,6 +13,7 @@ import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -113,6 +115,20 @@ class CliAnonymousVolumesTest {
         .contains("--replace", "from node node-2");
     run(0, "volume move --replace " + volume + " node-1");
     assertThat(manager.volumes(SELF).get(volume)).isEqualTo(later);
+  }
+
+  @Test
+  void removalOfAStackNamesItsAnonymousVolumes() throws IOException {
+    cli.write("shop.yml", "{name: shop, services: {db: {image: 'db:1', volumes: [/data]}}}");
+    run(0, "apply -f shop.yml --wait");
+    Id service = manager.store().state().serviceByName("shop_db").orElseThrow().id();
+    Task task = manager.store().state().tasksOfService(service).findFirst().orElseThrow();
+    String name =
+        SlotVolumeName.of("shop_db", service, task.slotKey(), task.id(), "/data").toString();
+    manager.volumes(Objects.requireNonNull(task.node())).put(name, ROWS);
+    Polling.until(() -> manager.store().state().volumeByName(name).isPresent());
+
+    assertThat(run(0, "stack rm shop").out()).contains("Keeping volume " + name);
   }
 
   @Test

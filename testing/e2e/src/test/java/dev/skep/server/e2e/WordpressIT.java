@@ -49,7 +49,7 @@ class WordpressIT {
       </params></methodCall>
       """;
 
-  /** An XML-RPC request that uploads a text file with the content "nectar". */
+  /** An XML-RPC request that uploads a file with the content "nectar". */
   private static final String UPLOAD =
       """
       <?xml version="1.0"?>
