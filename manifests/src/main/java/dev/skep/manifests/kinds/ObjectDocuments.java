@@ -111,6 +111,11 @@ record ObjectDocuments(ReadScope scope) {
         Optional<String> value = document.context().variables().lookup(text);
         if (value.isEmpty()) {
           spec.reject(contentKey, "environment variable " + text + " is not set");
+        } else if (document.context().variables().isIncomplete(text)) {
+          spec.reject(
+              contentKey,
+              "an env file builds %s from a variable that is not set; set that variable, or write it as ${NAME:-} if it may be empty"
+                  .formatted(text));
         }
         yield Bytes.utf8(value.orElse(""));
       }

@@ -72,7 +72,8 @@ record ServiceFiles(FileContext context, Problems problems) {
             DotEnv.parse(
                 EnvFile.text(content.orElse(Bytes.EMPTY)),
                 context.variables(),
-                warning -> problems.warningOnce(at, "the file " + path + ", " + warning));
+                warning -> problems.warningOnce(at, "the file " + path + ", " + warning),
+                (name, origin) -> problems.incomplete().addEnvFileEntry(at, name, origin));
         read.forEach((key, value) -> labels.put(key, new Entry(at, Scalar.text(at, value))));
       } catch (InvalidValueException e) {
         problems.error(at, "the file " + path + ": " + e.problem());

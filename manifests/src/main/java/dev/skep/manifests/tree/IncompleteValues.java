@@ -22,7 +22,9 @@ public final class IncompleteValues {
 
   private final Map<Position, Cause> values = new HashMap<>();
 
-  /** The entries of services' env files, which all have the position of the file's name. */
+  /**
+   * The entries of services' env and label files, which all have the position of the file's name.
+   */
   private final Map<Position, Map<String, Origin>> envFileEntries = new HashMap<>();
 
   private record Cause(String variable, Origin origin) {}
@@ -52,15 +54,15 @@ public final class IncompleteValues {
             String object = objectName.apply(section, key);
             collect(definition, List.of(section, key), object, found);
             if (section.equals("services") || section.equals("jobs")) {
-              environmentCauses(definition.at(ENVIRONMENT))
-                  .forEach((name, origin) ->
+              absentVariables(definition.at(ENVIRONMENT))
+                  .forEach(name ->
                       found.add(
                           new UnsetValue(
                               List.of(section, key, ENVIRONMENT, name),
                               UnsetValue.NO_ITEM,
                               object,
                               name,
-                              origin)));
+                              Origin.PASS_THROUGH)));
             }
           });
     }
@@ -68,7 +70,8 @@ public final class IncompleteValues {
   }
 
   private void collect(Tree tree, List<String> path, String object, List<UnsetValue> found) {
-    Cause cause = values.get(tree.position());
+    Origin entry = envFileEntries.getOrDefault(tree.position(), Map.of()).get(path.getLast());
+    Cause cause = entry == null ? values.get(tree.position()) : new Cause(path.getLast(), entry);
     if (cause != null && tree.fields().isEmpty()) {
       found.add(new UnsetValue(path, UnsetValue.NO_ITEM, object, cause.variable(), cause.origin()));
       return;
@@ -93,22 +96,15 @@ public final class IncompleteValues {
   }
 
   /** An env file omits an entry that only names an unset variable, and a Compose file has null. */
-  private Map<String, Origin> environmentCauses(Tree environment) {
-    Map<String, Origin> causes = new TreeMap<>();
-    envFileEntries.forEach((file, entries) ->
-        entries.forEach((name, origin) -> {
-          Tree value = environment.fields().get(name);
-          if (value == null ? origin == Origin.PASS_THROUGH : value.position().equals(file)) {
-            causes.put(name, origin);
-          }
-        }));
-    environment
-        .fields()
-        .forEach((name, value) -> {
-          if (value.isNull()) {
-            causes.put(name, Origin.PASS_THROUGH);
-          }
-        });
-    return causes;
+  private Stream<String> absentVariables(Tree environment) {
+    Stream<String> omitted =
+        envFileEntries.values().stream()
+            .flatMap(entries -> entries.entrySet().stream())
+            .filter(entry -> entry.getValue() == Origin.PASS_THROUGH)
+            .map(Map.Entry::getKey)
+            .filter(name -> !environment.fields().containsKey(name));
+    Stream<String> empty =
+        environment.fields().keySet().stream().filter(name -> environment.at(name).isNull());
+    return Stream.concat(omitted, empty).distinct().sorted();
   }
 }

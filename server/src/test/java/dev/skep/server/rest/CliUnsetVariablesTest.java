@@ -56,6 +56,7 @@ class CliUnsetVariablesTest {
         "services: {web: {image: web, environment: [SECRET]}}",
         "services: {web: {image: web, env_file: bare.env}}",
         "{x-skep: {env_file_format: compose}, services: {web: {image: web, env_file: built.env}}}",
+        "services: {web: {image: web, label_file: built.env}}",
         "services: {web: {image: web, command: 'serve ${SECRET}'}}",
         "services: {web: {image: web, command: '${SECRET}'}}",
         "services: {web: {image: web, entrypoint: [serve, '--key=${SECRET}']}}",
@@ -108,6 +109,18 @@ class CliUnsetVariablesTest {
 
     assertRefused("", "an env file builds URL");
     assertRefused("--env-file .env ", "an env file builds URL");
+  }
+
+  @Test
+  void secretDocumentNeedsTheVariablesThatItIsBuiltFrom() throws IOException {
+    cli.write(
+        "secret.yml",
+        "{apiVersion: skep.dev/v1, kind: Secret, metadata: {name: url}, spec: {environment: URL}}");
+    cli.write(".env", "URL=db://u:${SECRET}@db\n");
+    assertThat(cli.skep("apply", "-f", "secret.yml").err()).contains("an env file builds URL");
+
+    cli.write(".env", "URL=db://u:${SECRET:-}@db\n");
+    assertThat(cli.runOk("apply", "-f", "secret.yml")).contains("Creating secret url");
   }
 
   @Test
