@@ -1869,8 +1869,8 @@ paths:
       operationId: releaseVolume
       summary: Give up a volume on a lost node
       description: >-
-        Removes the binding of a volume whose node is down, has left the cluster, or no longer has the volume. No data
-        is deleted.
+        Removes the binding of a volume whose node is down, has left the cluster, or no longer has the volume, or of an
+        anonymous volume that no task uses. No data is deleted.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
         - $ref: "#/components/parameters/Force"

@@ -265,7 +265,7 @@ public final class DataLossWarnings {
       return Optional.empty();
     }
     Order order = HistoryPosition.of(volume, target).compareWith(new HistoryPosition.Primary());
-    if (order != Order.DIVERGED && SlotVolumes.findReleasedCopy(state, volume.name()).isPresent()) {
+    if (order != Order.DIVERGED && SlotVolumes.findLatestCopy(state, volume.name()).isPresent()) {
       // The slot used this copy before it moved to the node that is now the source.
       return Optional.empty();
     }

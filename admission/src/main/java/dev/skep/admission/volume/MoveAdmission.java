@@ -120,7 +120,7 @@ public final class MoveAdmission {
     requireMovable(state, volume);
     requireAvailable(target);
     requireAllCopiesKnown(state, name);
-    Optional<Node> leftBehind = SlotVolumes.findReleasedCopy(state, name);
+    Optional<Node> leftBehind = SlotVolumes.findLatestCopy(state, name);
     List<Node> others =
         leftBehind
             .map(Stream::of)

@@ -53,7 +53,9 @@ public final class VolumeAdmission {
         live.ifPresent(node -> requireLost(state, node, name));
       }
       Volume released =
-          volume.released(live.isPresent() && !staysBehind ? List.of() : List.of(bound));
+          staysBehind
+              ? volume.leftBehind()
+              : volume.released(live.isPresent() ? List.of() : List.of(bound));
       DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
       tx.update(volume, released);
       return tx.event(volume, EventReason.VOLUME_RELEASED, "released on node " + volume.hostname())

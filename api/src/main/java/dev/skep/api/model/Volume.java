@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the ID of the bound node, which may be down or may have left the cluster; null if the
  *     volume is not bound, for example after it was released
  * @param hostname the hostname of the bound node when the volume was bound, or empty if the volume
- *     is not bound
+ *     is neither bound nor {@linkplain #leftBehind left behind}
  * @param provisional whether no container is known to have mounted the volume yet. A provisional
  *     binding is dropped if its tasks terminate without creating a container.
  * @param missing whether the bound instance was deleted. The node may have a re-created volume with
@@ -377,6 +377,19 @@ public record Volume(
         .withReleasedNodes(releasedNodes)
         .withReleaseRevision(releaseRevision)
         .ignoring(nodes);
+  }
+
+  /**
+   * Returns this bound volume after its slot has continued without it. Unlike after a release,
+   * nobody has given up its data, so a service that mounts it by name still needs that copy.
+   */
+  public Volume leftBehind() {
+    return released(Stream.ofNullable(node).toList()).withHostname(hostname);
+  }
+
+  /** Returns whether this volume was {@linkplain #leftBehind left behind}, and not given up. */
+  public boolean isLeftBehind() {
+    return node == null && !hostname.isEmpty();
   }
 
   /** Returns a copy that no longer ignores the data on a node. */

@@ -146,10 +146,10 @@ public final class SlotVolumes {
 
   /**
    * Returns the node that a slot volume was left behind on, if it still has the data. Other copies
-   * are the sources of earlier moves. Unlike a released pinned volume, nothing has replaced it.
+   * are the sources of earlier moves.
    */
-  public static Optional<Node> findReleasedCopy(ClusterState state, String name) {
-    return state.volumeByName(name).filter(it -> it.node() == null && isSlotVolume(name)).stream()
+  public static Optional<Node> findLatestCopy(ClusterState state, String name) {
+    return state.volumeByName(name).filter(Volume::isLeftBehind).stream()
         .flatMap(volume -> volume.releasedNodes().reversed().stream())
         .flatMap(node -> state.node(node).stream())
         .filter(node -> node.description().hasLocalVolume(name))

@@ -190,9 +190,7 @@ public final class VolumeRecovery {
           bound.isEmpty()
               ? Optional.of(move)
                   .filter(_ ->
-                      SlotVolumes.findReleasedCopy(state, name)
-                          .filter(it -> !it.isDown())
-                          .isEmpty())
+                      SlotVolumes.findLatestCopy(state, name).filter(it -> !it.isDown()).isEmpty())
               : bound
                   .filter(it -> Failovers.isPrimaryLost(state, List.of(it)))
                   .map(_ -> afterPowerOff(release + " && " + move, lostNode(state, name)));

@@ -4,6 +4,7 @@ import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Durability;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -74,6 +75,11 @@ public interface SpecModifier {
       mounts.add(mount.withTarget(mount.target() + mounts.size()));
       return task.withContainer(task.container().withMounts(mounts));
     });
+  }
+
+  /** Declares the data at one path. */
+  static SpecModifier data(String path, Durability durability) {
+    return task(task -> task.withContainer(task.container().withData(Map.of(path, durability))));
   }
 
   /** Adds a health check with the given start period. */

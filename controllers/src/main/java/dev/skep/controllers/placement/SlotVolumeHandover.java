@@ -120,7 +120,7 @@ public final class SlotVolumeHandover {
       } else if (source.filter(node -> !node.isDown() && mayHave(node, volume)).isPresent()) {
         moving.add(beginMove(volume, source.get(), target));
       } else {
-        released.add(volume.released(source.map(Node::id).stream().toList()));
+        released.add(source.isPresent() ? volume.leftBehind() : volume.released(List.of()));
       }
     }
     return moving.isEmpty()

@@ -32,7 +32,7 @@ public final class VolumeCopies {
    * hosts that have joined again do not.
    */
   static List<Node> holders(ClusterState state, String name) {
-    Optional<Node> leftBehind = SlotVolumes.findReleasedCopy(state, name);
+    Optional<Node> leftBehind = SlotVolumes.findLatestCopy(state, name);
     if (leftBehind.isPresent()) {
       return List.of(leftBehind.get());
     }

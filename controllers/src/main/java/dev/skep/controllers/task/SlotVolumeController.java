@@ -98,7 +98,7 @@ public final class SlotVolumeController implements Controller<Id, SlotVolumeCont
     state
         .slotVolumes(name.owner())
         .filter(old -> old.node() != null && SlotVolumes.nameOf(old).mount().equals(name.mount()))
-        .forEach(old -> changes.add(old.released(List.of(Objects.requireNonNull(old.node())))));
+        .forEach(old -> changes.add(old.leftBehind()));
     return changes;
   }
 

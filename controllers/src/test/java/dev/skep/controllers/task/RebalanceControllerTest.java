@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Durability;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.ServiceSpec;
@@ -35,6 +36,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests rebalancing together with the other controllers that act on the same slots. */
 class RebalanceControllerTest {
@@ -312,6 +315,16 @@ class RebalanceControllerTest {
   void tmpfsInPlaceOfAVolumeOfTheImageAllowsMoves() {
     runOnFirstNode(3, SpecModifier.mount(Mount.of(Mount.Type.TMPFS, "", "/data", false)));
     declareImageVolume("/data0");
+    assertThat(targets()).containsExactly("n2", "n3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"VOLUME, '', DISPOSABLE", "VOLUME, cache, DISPOSABLE", "BIND, /mnt/nas, SHARED"})
+  void mountThatIsNotKeptAllowsMoves(Mount.Type type, String source, Durability durability) {
+    runOnFirstNode(
+        3,
+        SpecModifier.mount(Mount.of(type, source, "/data", false)),
+        SpecModifier.data("/data0", durability));
     assertThat(targets()).containsExactly("n2", "n3");
   }
 

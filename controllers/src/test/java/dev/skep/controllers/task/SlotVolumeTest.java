@@ -11,6 +11,7 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SlotVolumes;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
@@ -18,7 +19,6 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.placement.SlotVolumeHandover;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -218,13 +218,7 @@ class SlotVolumeTest {
   @Test
   void disposablePathDoesNotDelayADrain() {
     bind();
-    fixture.updateService(
-        "db",
-        spec ->
-            spec.withTask(
-                spec.task()
-                    .withContainer(
-                        spec.task().container().withData(Map.of("/data", Durability.DISPOSABLE)))));
+    fixture.updateService("db", SpecModifier.data("/data", Durability.DISPOSABLE));
     fixture.node("n2", Node.Availability.DRAIN);
     replace(true);
 

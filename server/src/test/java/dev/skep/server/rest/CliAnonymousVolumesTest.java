@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.Samples;
+import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
@@ -115,6 +118,69 @@ class CliAnonymousVolumesTest {
         .contains("--replace", "from node node-2");
     run(0, "volume move --replace " + volume + " node-1");
     assertThat(manager.volumes(SELF).get(volume)).isEqualTo(later);
+  }
+
+  /** Moves the task to node-2, and leaves its volume there when that node fails. */
+  private void loseSecondNode() {
+    run(0, "node drain node-1");
+    run(0, "node update --availability active node-1");
+    manager.failNodeUntilDown(OTHER);
+    Polling.until(() -> stored().isLeftBehind());
+  }
+
+  private Volume stored() {
+    return manager.store().state().volumeByName(volume).orElseThrow();
+  }
+
+  @Test
+  void serviceThatMountsTheOldDataWaitsUntilItIsGivenUp() {
+    loseSecondNode();
+    run(0, "volume rm --force --node node-1 " + volume);
+    run(0, "service create -d --name=rescue --mount=src=%s,dst=/old db:1".formatted(volume));
+    cli.revision();
+    assertThat(run(0, "describe service rescue").out())
+        .contains("node-2", "skep volume release --force " + volume);
+
+    run(1, "volume release " + volume);
+    run(0, "volume release --force " + volume);
+
+    Polling.until(() -> SELF.equals(stored().node()));
+  }
+
+  @Test
+  void earlierCopyNeedsForceWhileTheLatestIsUnavailable() {
+    loseSecondNode();
+
+    assertThat(run(1, "volume move " + volume + " node-1").err())
+        .contains("node node-2, which is down", "is older", "--force");
+    run(0, "volume move --force " + volume + " node-1");
+    assertThat(stored().node()).isEqualTo(SELF);
+  }
+
+  @Test
+  void deletedVolumeIsForgotten() {
+    run(0, "service scale db=0");
+    Polling.until(() -> manager.store().state().tasks().noneMatch(Task::occupiesNode));
+    run(0, "volume release --force " + volume);
+
+    run(0, "volume rm --force " + volume);
+
+    Polling.until(() -> manager.store().state().volumeByName(volume).isEmpty());
+  }
+
+  @Test
+  void statusCountsTheVolumesThatItDoesNotName() {
+    Id service = manager.store().state().serviceByName("db").orElseThrow().id();
+    SlotKey slot = manager.store().state().tasks().findFirst().orElseThrow().slotKey();
+    for (int task = 1; task <= 12; task++) {
+      String name =
+          SlotVolumeName.of("db", service, slot, Samples.id("t" + task), "/data").toString();
+      manager.volumes(OTHER).put(name, ROWS);
+    }
+    cli.revision();
+
+    assertThat(cli.skep("status").out())
+        .contains("2 more anonymous volumes have stayed behind on node-2");
   }
 
   @Test

@@ -100,7 +100,7 @@ public final class VolumeCommands extends CommandGroup {
   @Command(
       name = "release",
       description =
-          "Give up a volume on a lost node, so that its tasks can start without that data")
+          "Give up a volume on a lost node, or an unused anonymous one, so that its tasks can start without that data")
   static final class Release extends ClientCommand {
     @Option(
         names = "--force",
