@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node.Role;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Token;
 import dev.skep.api.pki.CaPin;
 import dev.skep.api.state.Mutation;
@@ -314,6 +315,31 @@ class CliRemoteStreamsTest {
           assertThat(Channels.newInputStream(server).read()).isEqualTo('x');
         }
       }
+    }
+  }
+
+  @Test
+  void portForwardChangesItsReplicaOnlyIfTheSlotIsRemoved() throws Exception {
+    Task chosen = cli.manager().store().state().tasks().findFirst().orElseThrow();
+    cli.runOk("service", "scale", "web=2");
+    try (ServerSocketChannel container = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        RunningCommand forward = new RunningCommand("port-forward web 0:80")) {
+      container.bind(UnixDomainSocketAddress.of(directory.resolve("container")));
+      int port = forward.awaitLocalPort();
+      cli.manager().holdStarts(true);
+      cli.manager()
+          .commit(
+              new Mutation.ReportTask(
+                  chosen.id(), chosen.node(), chosen.status().withState(TaskState.FAILED)));
+
+      failsNextTunnel.set(true);
+      connect(port).close();
+      forward.awaitOutput("web.1 has no running task");
+
+      cli.runOk("service", "scale", "web=1");
+      failsNextTunnel.set(true);
+      connect(port).close();
+      forward.awaitOutput("Forwarding new connections to web.2");
     }
   }
 

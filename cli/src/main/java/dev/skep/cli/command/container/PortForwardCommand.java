@@ -181,7 +181,7 @@ public final class PortForwardCommand extends ClientCommand {
     try {
       return connect(daemon, first, port);
     } catch (DaemonException e) {
-      TaskView next = RunningTaskResolver.follow(first, RunningTaskResolver.findAll(daemon, task));
+      TaskView next = RunningTaskResolver.follow(daemon, task, first);
       if (next.id().equals(first.id()) && !e.hasCode(DaemonException.UNREACHABLE)) {
         throw e;
       }

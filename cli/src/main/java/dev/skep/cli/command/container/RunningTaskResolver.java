@@ -25,7 +25,7 @@ final class RunningTaskResolver {
    * @param notices receives a notice about which task was chosen if several match
    */
   static TaskView find(DaemonClient daemon, String reference, PrintStream notices) {
-    List<TaskView> running = findAll(daemon, reference);
+    List<TaskView> running = requireRunning(reference, candidates(daemon, reference));
     TaskView selected = running.getFirst();
     // A replaced task on a node that is down still appears to run.
     long choices = running.stream().filter(task -> task.desired().equals(RUNNING)).count();
@@ -39,22 +39,22 @@ final class RunningTaskResolver {
   }
 
   /**
-   * Returns the current task in the slot of an earlier choice, because replicas can have different
-   * data. If that slot has none, returns the first task.
-   *
-   * @param running a result of {@link #findAll}
+   * Returns the running task in the slot of an earlier choice, because replicas can have different
+   * data. Returns another task that the reference identifies only if that slot has been removed.
    */
-  static TaskView follow(TaskView previous, List<TaskView> running) {
-    return running.stream()
-        .filter(task -> task.desired().equals(RUNNING))
-        .filter(task -> task.slot() == previous.slot())
-        .filter(task -> task.slot() != 0 || task.node().equals(previous.node()))
-        .findFirst()
-        .orElse(running.getFirst());
+  static TaskView follow(DaemonClient daemon, String reference, TaskView previous) {
+    List<TaskView> tasks = candidates(daemon, reference);
+    String slot = previous.slot() == 0 ? previous.node() : String.valueOf(previous.slot());
+    List<TaskView> own =
+        inSlot(tasks, slot).stream().filter(task -> !task.desired().equals("remove")).toList();
+    return (own.isEmpty()
+            ? requireRunning(reference, tasks)
+            : requireRunning(previous.service() + "." + slot, own))
+        .getFirst();
   }
 
-  /** Returns at least one task that the reference identifies, in the order of {@link #running}. */
-  static List<TaskView> findAll(DaemonClient daemon, String reference) {
+  /** Returns the tasks in any state that the reference identifies. */
+  private static List<TaskView> candidates(DaemonClient daemon, String reference) {
     String[] parts = reference.split("\\.", 3);
     List<TaskView> tasks;
     try {
@@ -65,10 +65,14 @@ final class RunningTaskResolver {
       }
       return List.of(byId(daemon, reference));
     }
-    List<TaskView> candidates = parts.length == 1 ? tasks : inSlot(tasks, parts[1]);
-    List<TaskView> running = running(candidates);
+    return parts.length == 1 ? tasks : inSlot(tasks, parts[1]);
+  }
+
+  /** Returns at least one of the tasks, in the order of {@link #running}. */
+  private static List<TaskView> requireRunning(String reference, List<TaskView> tasks) {
+    List<TaskView> running = running(tasks);
     if (running.isEmpty()) {
-      throw noRunningTask(reference, parts[0], candidates);
+      throw noRunningTask(reference, reference.split("\\.", 2)[0], tasks);
     }
     return running;
   }

@@ -53,22 +53,6 @@ class ContainerArgumentsTest {
   }
 
   @Test
-  void staysInTheChosenSlotWhileItHasATask() {
-    TaskView first = task("web.1", 1, "a", "running", "running");
-    TaskView chosen = task("web.2", 2, "b", "running", "running");
-    TaskView stopping = task("web.2", 2, "b", "shutdown", "running");
-    TaskView moved = task("web.2", 2, "c", "running", "running");
-    assertThat(RunningTaskResolver.follow(chosen, List.of(first, chosen))).isEqualTo(chosen);
-    assertThat(RunningTaskResolver.follow(chosen, List.of(first, moved, stopping)))
-        .isEqualTo(moved);
-    assertThat(RunningTaskResolver.follow(chosen, List.of(first, stopping))).isEqualTo(first);
-
-    TaskView onA = task("agent.a", 0, "a", "running", "running");
-    TaskView onB = task("agent.b", 0, "b", "running", "running");
-    assertThat(RunningTaskResolver.follow(onB, List.of(onA, onB))).isEqualTo(onB);
-  }
-
-  @Test
   void matchesGlobalServiceSlotByNodeName() {
     List<TaskView> tasks =
         List.of(
