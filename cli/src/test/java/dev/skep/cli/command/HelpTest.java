@@ -185,8 +185,8 @@ public class HelpTest {
           deploy              | unknown command 'deploy' for 'skep'; did you mean 'skep apply' or 'skep stack deploy'?
           event               | unknown command 'event' for 'skep'; did you mean 'events'?
           node cordon n       | unknown command 'cordon' for 'skep node'; did you mean 'skep node update --availability pause NODE'?
-          service restart web | unknown command 'restart' for 'skep service'; did you mean 'skep service update --force SERVICE'?
-          restart service web | unknown command 'restart' for 'skep'; did you mean 'skep service update --force SERVICE'?
+          service redeploy web | unknown command 'redeploy' for 'skep service'; did you mean 'skep service restart SERVICE'?
+          restart service web | unknown command 'restart' for 'skep'; did you mean 'skep service restart'?
           rollback service x  | unknown command 'rollback' for 'skep'; did you mean 'skep service rollback'?
           list nodes          | unknown command 'list' for 'skep'; did you mean 'skep node ls'?
           service delete web  | unknown command 'delete' for 'skep service'; did you mean 'rm'?

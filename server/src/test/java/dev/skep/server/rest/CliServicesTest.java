@@ -158,6 +158,19 @@ class CliServicesTest {
   }
 
   @Test
+  void restartReplacesTheTasksOfEachServiceThatExists() {
+    createWeb("--replicas=2");
+    Set<String> before = tasks("web");
+
+    CliResult result = cli.skep("service", "restart", "wbe", "web");
+
+    assertThat(result.code()).isEqualTo(1);
+    assertThat(result.err()).contains("wbe");
+    assertThat(result.out()).endsWith("verify: Service converged\n");
+    assertThat(tasks("web")).hasSize(2).doesNotContainAnyElementsOf(before);
+  }
+
+  @Test
   void noOpUpdateCreatesNoRevision() {
     createWeb();
     long number = service("web").number();

@@ -18,7 +18,7 @@ public final class CommandHints {
       skep | lint | skep validate
       skep | build | skep apply --build
       skep | compose | skep apply, skep render
-      skep | restart | skep service update --force SERVICE
+      skep | restart | skep service restart SERVICE
       skep | stop | skep service scale SERVICE=0
       skep | stats | skep top
       skep | health | skep status
@@ -39,7 +39,7 @@ public final class CommandHints {
       node | label | skep node update --label-add KEY=VALUE NODE
       node cluster | join | skep node add USER@HOST, skep swarm join
       node cluster | leave | skep node rm NODE, skep swarm leave
-      service | restart redeploy | skep service update --force SERVICE
+      service | redeploy | skep service restart SERVICE
       service | stop | skep service scale SERVICE=0
       service | start | skep service scale SERVICE=1
       service | exec | skep exec SERVICE COMMAND
@@ -48,7 +48,7 @@ public final class CommandHints {
       stack | apply create update | skep apply -f FILE
       stack | diff | skep diff -f FILE
       stack | logs | skep logs STACK
-      stack | restart | skep service update --force SERVICE
+      stack | restart | skep service restart SERVICE
       stack | restore | skep stack rollback STACK
       stack service node | events | skep events NAME
       stack service node | watch | skep watch NAME

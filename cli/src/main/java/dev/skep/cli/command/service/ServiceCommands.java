@@ -41,6 +41,7 @@ public final class ServiceCommands extends CommandGroup {
     commands.put("inspect", Inspect::new);
     commands.put("logs", ServiceLogsCommand::new);
     commands.put("scale", Scale::new);
+    commands.put("restart", ServiceRestartCommand::new);
     commands.put("promote", Promote::new);
     commands.put("rollback", Rollback::new);
     commands.put("rebalance", Rebalance::new);
