@@ -147,13 +147,19 @@ public final class SlotVolumeHandover {
         .or(() -> awaitReport(previous, node.get()));
   }
 
-  /** Only its node knows whether a task that has not reported a process has an image's volume. */
+  /**
+   * Only its node knows whether a task has an image's volume, if the task has not reported a
+   * process or has lost its container. A node that is connecting has not listed its volumes yet.
+   */
   private Optional<Wait> awaitReport(Task previous, Node node) {
-    boolean unknown =
+    boolean mayHaveStarted =
         previous.occupiesNode()
+            ? TaskState.RUNNING.isAfter(previous.state())
+                && Stream.ofNullable(previous.status().container()).noneMatch(it -> it.pid() > 0)
+            : previous.status().container() == null && node.status().state() == Node.State.UNKNOWN;
+    boolean unknown =
+        mayHaveStarted
             && !previous.shouldRun()
-            && TaskState.RUNNING.isAfter(previous.state())
-            && Stream.ofNullable(previous.status().container()).noneMatch(it -> it.pid() > 0)
             && !node.isDown()
             && SlotVolumes.applyTo(state, task.service());
     return unknown

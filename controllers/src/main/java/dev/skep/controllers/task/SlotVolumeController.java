@@ -53,7 +53,8 @@ public final class SlotVolumeController implements Controller<Id, SlotVolumeCont
                       before.description().volumes(), after.description().volumes()) ->
               Stream.of(after.id());
           case Change.Deleted(Task task) when task.node() != null ->
-              SlotVolumes.holder(state, task.service(), task.slotKey()).map(Task::node).stream();
+              Stream.ofNullable(
+                  SlotVolumes.holder(state, task.service(), task.slotKey()).orElse(task).node());
           default ->
               change.resource() instanceof Volume volume && SlotVolumes.isSlotVolume(volume.name())
                   ? allKeys(state, Observations.none())
@@ -84,21 +85,26 @@ public final class SlotVolumeController implements Controller<Id, SlotVolumeCont
           .map(volume -> List.of(volume.withProvisional(false)))
           .orElse(List.of());
     }
-    Optional<Task> creator =
+    List<Volume> earlier =
+        state
+            .slotVolumes(name.owner())
+            .filter(
+                old -> old.node() != null && SlotVolumes.nameOf(old).mount().equals(name.mount()))
+            .toList();
+    // A scale-down can delete the slot's first task before its node has listed the volume.
+    boolean isLatest =
         name.slotKey()
             .flatMap(slot -> SlotVolumes.holder(state, copy.service().id(), slot))
-            .filter(task -> name.wasCreatedBy(task.id()) && copy.node().id().equals(task.node()));
-    if (creator.isEmpty()) {
+            .map(task -> name.wasCreatedBy(task.id()) && copy.node().id().equals(task.node()))
+            .orElse(earlier.isEmpty());
+    if (!isLatest) {
       return List.of();
     }
-    Id id = Id.derive(creator.get().id(), "volume " + name, state.revision().value());
+    Id id = Id.derive(copy.service().id(), "volume " + name, state.revision().value());
     List<Volume> changes = new ArrayList<>();
     changes.add(Volume.bound(Metadata.of(id, name.toString(), Map.of()), copy.node()));
     // The task did not get the earlier volume, for example because that was bound too late.
-    state
-        .slotVolumes(name.owner())
-        .filter(old -> old.node() != null && SlotVolumes.nameOf(old).mount().equals(name.mount()))
-        .forEach(old -> changes.add(old.leftBehind()));
+    earlier.forEach(old -> changes.add(old.leftBehind()));
     return changes;
   }
 

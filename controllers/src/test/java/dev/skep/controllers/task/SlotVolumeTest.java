@@ -13,6 +13,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.ContainerId;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
@@ -113,6 +114,32 @@ class SlotVolumeTest {
     assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
     bind();
     assertThat(stored().isEstablished()).isTrue();
+  }
+
+  @Test
+  void slotKeepsAVolumeThatIsListedAfterItsTaskWasDeleted() {
+    Task first = fixture.oldestTask("db", 1);
+    fixture.apply(new Mutation.Delete(Kind.TASK, first.id()));
+    bind();
+    addTask("second");
+    schedule();
+
+    assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
+  }
+
+  @Test
+  void nextTaskWaitsForTheListOfAConnectingNodeIfTheContainerIsGone() {
+    Task first = fixture.oldestTask("db", 1);
+    fixture.node("n2", Node.State.UNKNOWN);
+    fixture.apply(
+        new Mutation.ReportTask(first.id(), first.node(), Task.Status.of(TaskState.FAILED, "")));
+    replace(false);
+    assertThat(next().node()).isNull();
+
+    fixture.node("n2", Node.State.READY);
+    bind();
+    schedule();
+    assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
   }
 
   @Test
