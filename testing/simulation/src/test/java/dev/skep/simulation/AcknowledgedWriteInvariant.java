@@ -178,7 +178,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
             .consensus()
             .state()
             .volumeByName(volume.name)
-            .filter(it -> it.node() == null || it.expectedStamp().isPresent())
+            .filter(it -> it.node() == null ? volume.stamp != null : it.expectedStamp().isPresent())
             .isPresent();
     if (!confirmed) {
       writers.values().forEach(all -> all.removeIf(writer -> writer.files().equals(volume)));
