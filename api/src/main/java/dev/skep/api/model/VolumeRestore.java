@@ -90,6 +90,11 @@ public record VolumeRestore(
     return phase == Phase.DOWNLOADING || phase == Phase.STOPPING;
   }
 
+  /** Returns whether the restore has failed without touching the volume's data. */
+  public boolean hasFailedBeforeSwitch() {
+    return failure != null && failure.is(ReasonCode.VOLUME_RESTORE_FAILED);
+  }
+
   /** Returns the name of the staging volume, which has the previous data after the switch. */
   public String stagingVolume() {
     return volume + "-pre-restore-" + id.toString().substring(0, 8);

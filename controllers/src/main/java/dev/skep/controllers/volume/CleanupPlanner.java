@@ -1,7 +1,9 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
@@ -13,10 +15,16 @@ import dev.skep.api.volume.OwnedVolumes;
 import dev.skep.api.volume.OwnedVolumes.Copy;
 import dev.skep.api.volume.VolumeBinding;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides when the volumes of ended stacks and abandoned incomplete copies are deleted. */
+/**
+ * Decides when the volumes of ended stacks, abandoned incomplete copies, and the downloads of
+ * failed restores are deleted.
+ */
 public final class CleanupPlanner {
   private CleanupPlanner() {}
 
@@ -52,6 +60,36 @@ public final class CleanupPlanner {
                 it.owner().equals(copy.owner())
                     && it.node().id().equals(copy.node().id())
                     && it.name().equals(observed.name()));
+  }
+
+  /**
+   * The staging volume of a restore that has failed before its switch, and so has no other data.
+   *
+   * @param restore the ID of the restore
+   */
+  public record FailedDownload(IncompleteCopy copy, Id restore) {
+    /** Returns whether a node's engine still has this copy under its name. */
+    public boolean matches(StoredVolume observed) {
+      return observed.incomplete() && observed.copy().equals(copy.id());
+    }
+  }
+
+  /** Returns the failed downloads on the nodes that are ready. */
+  public static List<FailedDownload> failedDownloads(ClusterState state) {
+    Map<String, Id> restores =
+        state
+            .backups()
+            .flatMap(backup -> backup.restores().stream())
+            .filter(VolumeRestore::hasFailedBeforeSwitch)
+            .collect(
+                Collectors.toMap(VolumeRestore::stagingVolume, VolumeRestore::id, (a, _) -> a));
+    return IncompleteCopies.all(state).stream()
+        .filter(copy -> copy.node().status().state() == Node.State.READY)
+        .flatMap(copy ->
+            Stream.ofNullable(restores.get(copy.name()))
+                .filter(restore -> copy.id().startsWith(restore.toString()))
+                .map(restore -> new FailedDownload(copy, restore)))
+        .toList();
   }
 
   /**

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A restore deletes only its staging volume, and only if that cannot have the user's previous
  * data: before the switch, or after a switch to a volume that the restore itself has created.
+ * {@link CleanupPlanner} deletes the download of a restore that has failed.
  */
 public final class RestorePlanner {
   /** Maximum retries in a phase, which take about a minute. Nodes reconnect within seconds. */
@@ -44,27 +45,6 @@ public final class RestorePlanner {
         .filter(_ -> state.term() == progress.term())
         .map(restore -> new RestorePlanner(state, progress, restore).plan())
         .orElseGet(RestoreStep.Done::new);
-  }
-
-  /**
-   * Returns the next step that removes the leftovers of a restore that has {@linkplain
-   * RestoreProgress#ended ended}. A failed step ends the cleanup.
-   */
-  public static RestoreStep cleanUp(ClusterState state, RestoreProgress progress) {
-    boolean abandonedBeforeSwitch =
-        state.term() == progress.term()
-            && findActive(state, progress).isEmpty()
-            && progress.restore().isCancelable();
-    if (!abandonedBeforeSwitch || progress.stage() != Stage.STARTED || progress.failure() != null) {
-      return new RestoreStep.Done();
-    }
-    @Nullable Observation observed = progress.observed();
-    return observed == null
-        ? new RestoreStep.Inspect(progress.restore())
-        : observed
-            .staging()
-            .<RestoreStep>map(RestoreStep.Delete::new)
-            .orElseGet(RestoreStep.Done::new);
   }
 
   private static Optional<VolumeRestore> findActive(ClusterState state, RestoreProgress progress) {

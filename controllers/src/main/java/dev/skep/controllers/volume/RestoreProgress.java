@@ -86,9 +86,4 @@ public record RestoreProgress(
   public RestoreProgress afterFailure(StepFailure cause) {
     return new RestoreProgress(restore, term, Stage.STARTED, null, cause, failures + 1);
   }
-
-  /** Returns the progress with which {@link RestorePlanner#cleanUp} starts. */
-  public RestoreProgress ended() {
-    return start(restore, term);
-  }
 }

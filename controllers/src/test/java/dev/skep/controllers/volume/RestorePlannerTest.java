@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Mutation;
@@ -15,6 +18,7 @@ import dev.skep.controllers.task.VolumeCluster;
 import dev.skep.controllers.volume.RestoreProgress.Stage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,10 +60,6 @@ class RestorePlannerTest {
 
   private RestoreStep next() {
     return RestorePlanner.next(fixture.state(), progress);
-  }
-
-  private RestoreStep cleanUp() {
-    return RestorePlanner.cleanUp(fixture.state(), progress);
   }
 
   /** Checks a step, and records that it has succeeded. */
@@ -190,16 +190,27 @@ class RestorePlannerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"DOWNLOADING, Delete", "STOPPING, Delete", "SWITCHING, Done"})
-  void cleanupDeletesTheStagingVolumeOnlyBeforeTheSwitch(Phase phase, String step) {
-    progress = progress.after(new RestoreStep.Inspect(enter(phase)));
-    assertThat(describe(cleanUp())).as("while the restore is active").isEqualTo("Done");
-    enter(Phase.FAILED);
-    progress = progress.ended();
-    observe("complete", "incomplete s");
+  @CsvSource({"DOWNLOADING, 1", "STOPPING, 1", "SWITCHING, 0"})
+  void cleanupDeletesTheStagingVolumeOnlyAfterAFailureBeforeTheSwitch(Phase phase, int count) {
+    VolumeRestore restore = enter(phase);
+    VolumeInventory inventory =
+        VolumeInventory.of(List.of("data"), List.of())
+            .withIncomplete(Map.of(restore.stagingVolume(), restore.stagingCopy(1)));
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id("a"), fixture.node("a").description().withVolumes(inventory)));
+    assertThat(CleanupPlanner.failedDownloads(fixture.state())).isEmpty();
 
-    perform(cleanUp(), step);
-    perform(cleanUp(), "Done");
+    fixture.put(
+        fixture
+            .state()
+            .backup(Samples.id("nightly"))
+            .orElseThrow()
+            .replace(restore.fail(ReasonCode.VOLUME_OPERATION_CANCELED.of())));
+    fixture.apply(new Mutation.StartTerm(progress.term() + 1, Samples.id("a")));
+    fixture.node("a", Node.State.READY);
+
+    assertThat(CleanupPlanner.failedDownloads(fixture.state())).hasSize(count);
   }
 
   @Test
@@ -208,8 +219,6 @@ class RestorePlannerTest {
     fixture.apply(new Mutation.StartTerm(progress.term() + 1, Samples.id("a")));
 
     assertThat(describe(next())).isEqualTo("Done");
-    enter(Phase.FAILED);
-    assertThat(describe(cleanUp())).isEqualTo("Done");
   }
 
   @Test

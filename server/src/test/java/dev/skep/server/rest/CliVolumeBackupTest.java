@@ -22,6 +22,7 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -96,7 +97,10 @@ class CliVolumeBackupTest {
         new BackupTask.Manager(
             SELF, manager.clock(), _ -> manager.backup().toCompletableFuture().join());
     leader =
-        manager.run(new BackupTask(manager::volumes, manager.captures(), self), manager.moves());
+        manager.run(
+            new BackupTask(manager::volumes, manager.captures(), self),
+            manager.moves(),
+            new VolumeCleanupTask(manager::volumes));
   }
 
   @AfterAll

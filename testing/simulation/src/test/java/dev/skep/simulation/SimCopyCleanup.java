@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.CleanupPlanner;
 import dev.skep.controllers.volume.CleanupPlanner.Abandoned;
+import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
 import dev.skep.controllers.volume.CleanupPlanner.Inspection;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +25,13 @@ final class SimCopyCleanup extends SimLeaderActivity {
       return;
     }
     List<Abandoned> copies = CleanupPlanner.abandoned(state());
-    if (copies.isEmpty()) {
+    List<FailedDownload> downloads = CleanupPlanner.failedDownloads(state());
+    if (!downloads.isEmpty() && (copies.isEmpty() || world.latencyRandom().withProbability(0.5))) {
+      FailedDownload download = world.latencyRandom().pick(downloads);
+      disturb(0.1);
+      call(() -> delete(download), _ -> stepAfter(RETRY_DELAY));
+      return;
+    } else if (copies.isEmpty()) {
       stepAfterChange();
       return;
     }
@@ -65,6 +72,20 @@ final class SimCopyCleanup extends SimLeaderActivity {
             host.engine().volume(name).map(it -> it.stamp).orElse(null));
     int userDeletions = invariant.userDeletions();
     confirm(() -> delete(abandoned, seen, userDeletions), _ -> stepAfter(RETRY_DELAY));
+  }
+
+  private void delete(FailedDownload download) {
+    Id node = download.copy().node().id();
+    inspect(node, download.copy().name())
+        .filter(download::matches)
+        .ifPresent(observed -> {
+          invariant.observe("restore cleanup Delete");
+          deleteIfUnchanged(
+              node,
+              observed,
+              volume -> invariant.checkRestoreDeletes(volume, download.restore().toString()));
+        });
+    stepAfter(RETRY_DELAY);
   }
 
   private void delete(Abandoned abandoned, Inspection seen, int userDeletions) {

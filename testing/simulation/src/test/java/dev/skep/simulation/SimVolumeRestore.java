@@ -19,7 +19,6 @@ final class SimVolumeRestore extends SimLeaderActivity {
   private final String staging;
   private final String id;
   private RestoreProgress progress;
-  private boolean ended;
   private long inspectedAt;
 
   SimVolumeRestore(
@@ -35,22 +34,15 @@ final class SimVolumeRestore extends SimLeaderActivity {
 
   @Override
   void step() {
-    RestoreStep step =
-        ended ? RestorePlanner.cleanUp(state(), progress) : RestorePlanner.next(state(), progress);
+    RestoreStep step = RestorePlanner.next(state(), progress);
     if (!(step instanceof RestoreStep.Wait || step instanceof RestoreStep.Done)) {
       String kind = step.getClass().getSimpleName();
-      note((ended ? "cleans up " : "restores through ") + staging + ": " + kind);
-      invariant.observe((ended ? "restore cleanup " : "restore ") + kind);
+      note("restores through " + staging + ": " + kind);
+      invariant.observe("restore " + kind);
       disturb(step instanceof RestoreStep.Delete ? 0.3 : 0.03);
     }
     switch (step) {
-      case RestoreStep.Done _ -> {
-        if (!ended) {
-          ended = true;
-          progress = progress.ended();
-          step();
-        }
-      }
+      case RestoreStep.Done _ -> {}
       case RestoreStep.Wait _ -> schedule(POLL_INTERVAL, () -> succeed(step));
       case RestoreStep.Retry _ -> schedule(RETRY_DELAY, () -> succeed(step));
       case RestoreStep.Mark(Volume volume) ->

@@ -78,6 +78,10 @@ final class VolumeRecoveryCheck {
     awaitNone(
         "every abandoned copy is deleted", 120, () -> CleanupPlanner.abandoned(state()).stream());
     awaitNone(
+        "the download of every failed restore is deleted",
+        120,
+        () -> CleanupPlanner.failedDownloads(state()).stream());
+    awaitNone(
         "every intact group that has a target gets a current round", 150, this::unprotectedGroups);
   }
 

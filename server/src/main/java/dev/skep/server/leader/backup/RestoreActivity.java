@@ -21,15 +21,11 @@ import dev.skep.server.leader.volume.VolumeException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Performs the steps that {@link RestorePlanner} chooses for one restore. */
 final class RestoreActivity implements LeaderTask.Activity {
   /** The delay before a retry, and the longest time before a waiting restore plans again. */
   private static final Duration DELAY = Duration.ofSeconds(2);
-
-  private static final Logger LOG = LoggerFactory.getLogger(RestoreActivity.class);
 
   private final TermContext context;
   private final NodeVolumes.Connector connector;
@@ -57,19 +53,6 @@ final class RestoreActivity implements LeaderTask.Activity {
     RestoreStep step = RestorePlanner.next(context.state(), progress);
     progress = perform(step);
     return step instanceof RestoreStep.Done ? NextStep.ON_CHANGE : NextStep.NOW;
-  }
-
-  @Override
-  public void cleanUp() throws InterruptedException {
-    progress = progress.ended();
-    RestoreStep step = RestorePlanner.cleanUp(context.state(), progress);
-    while (!(step instanceof RestoreStep.Done)) {
-      progress = perform(step);
-      step = RestorePlanner.cleanUp(context.state(), progress);
-    }
-    if (progress.failure() != null) {
-      LOG.warn("cannot delete volume {}: {}", restore.stagingVolume(), progress.failure().error());
-    }
   }
 
   /** Returns the progress after a step has succeeded or failed. */

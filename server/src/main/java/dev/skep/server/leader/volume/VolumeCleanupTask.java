@@ -1,6 +1,7 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.admission.stack.ExpiryRules;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
@@ -17,6 +18,7 @@ import dev.skep.api.volume.OwnedVolumes.Copy;
 import dev.skep.api.volume.Standbys;
 import dev.skep.controllers.volume.CleanupPlanner;
 import dev.skep.controllers.volume.CleanupPlanner.Abandoned;
+import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
 import dev.skep.controllers.volume.CleanupPlanner.Inspection;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
@@ -31,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the volumes of expiring stacks that have ended, and abandoned incomplete copies, as
- * {@link CleanupPlanner} decides. It has one key, so that the nodes' reports of the deletions do
- * not interrupt it.
+ * Deletes the volumes of expiring stacks that have ended, abandoned incomplete copies, and failed
+ * downloads, as {@link CleanupPlanner} decides. It has one key, so that the nodes' reports of the
+ * deletions do not interrupt it.
  */
 public final class VolumeCleanupTask implements LeaderTask<String> {
   /** Delay after a failure. Changes do not shorten it, so that no engine is queried in a loop. */
@@ -54,7 +56,8 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
 
   @Override
   public Set<String> keys(ClusterState state) {
-    return state.count(Kind.VOLUME_CLEANUP) + state.count(Kind.VOLUME) == 0
+    return state.count(Kind.VOLUME_CLEANUP) + state.count(Kind.VOLUME) + state.count(Kind.BACKUP)
+            == 0
         ? Set.of()
         : Set.of("volumes");
   }
@@ -111,16 +114,18 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
       }
       List<Abandoned> abandoned = CleanupPlanner.abandoned(context.state());
       for (Abandoned entry : abandoned) {
-        IncompleteCopy copy = entry.copy();
         try {
           delete(entry);
         } catch (VolumeException e) {
-          String key = copy.node().id() + "/" + copy.name();
-          failed.add(key);
-          if (!failing.contains(key)) {
-            LOG.warn(
-                "cannot delete an incomplete copy of volume {}: {}", copy.name(), e.getMessage());
-          }
+          failed.add(report(entry.copy(), e));
+        }
+      }
+      List<FailedDownload> downloads = CleanupPlanner.failedDownloads(context.state());
+      for (FailedDownload download : downloads) {
+        try {
+          delete(download);
+        } catch (VolumeException e) {
+          failed.add(report(download.copy(), e));
         }
       }
       failing = failed;
@@ -130,9 +135,31 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
       }
       // A container that was being created can bring a volume back before its node reports a
       // change.
-      return copies.isEmpty() && abandoned.isEmpty()
+      return copies.isEmpty() && abandoned.isEmpty() && downloads.isEmpty()
           ? NextStep.ON_CHANGE
           : NextStep.after(RETRY_DELAY);
+    }
+
+    /** Logs the first failure to delete a copy, and returns the copy's key. */
+    private String report(IncompleteCopy copy, VolumeException failure) {
+      String key = copy.node().id() + "/" + copy.name();
+      if (!failing.contains(key)) {
+        LOG.warn(
+            "cannot delete an incomplete copy of volume {}: {}", copy.name(), failure.getMessage());
+      }
+      return key;
+    }
+
+    private void delete(FailedDownload download) {
+      try (NodeVolumes node = new NodeVolumes(connector, download.copy().node())) {
+        node.get(volumes -> volumes.inspect(download.copy().name()))
+            .filter(download::matches)
+            .ifPresent(observed ->
+                node.run(volumes -> {
+                  volumes.containers().remove(ContainerRunner.BACKUP_PREFIX + download.restore());
+                  volumes.removeIfUnchanged(observed);
+                }));
+      }
     }
 
     private void delete(Abandoned abandoned) throws InterruptedException {
