@@ -380,8 +380,8 @@ public record Volume(
   }
 
   /**
-   * Returns this bound volume after its slot has continued without it. Unlike after a release,
-   * nobody has given up its data, so a service that mounts it by name still needs that copy.
+   * Returns this bound volume after its slot has continued without it. Unlike after a release, its
+   * data is not given up, so a service that mounts it by name still needs that copy.
    */
   public Volume leftBehind() {
     return released(Stream.ofNullable(node).toList()).withHostname(hostname);

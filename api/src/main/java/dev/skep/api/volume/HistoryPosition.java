@@ -91,6 +91,8 @@ public sealed interface HistoryPosition {
               && Switchovers.copyOn(volume, node.id()).isEmpty()
           ? new Unknown()
           : new Previous();
+    } else if (volume.isLeftBehind() && stamp.volume().equals(volume.id()) && !stamp.bound()) {
+      return new Previous();
     } else if (volume.node() == null || !stamp.volume().equals(volume.id())) {
       return new Unknown();
     }

@@ -188,9 +188,9 @@ public final class VolumeRecovery {
                       .formatted(name, copy.name()));
       case PREVIOUS, UNKNOWN ->
           bound.isEmpty()
-              ? Optional.of(move)
-                  .filter(_ ->
-                      SlotVolumes.findLatestCopy(state, name).filter(it -> !it.isDown()).isEmpty())
+              ? SlotVolumes.findLatestCopy(state, name)
+                  .map(latest -> Optional.of(move + " --force").filter(_ -> latest.isDown()))
+                  .orElse(Optional.of(move))
               : bound
                   .filter(it -> Failovers.isPrimaryLost(state, List.of(it)))
                   .map(_ -> afterPowerOff(release + " && " + move, lostNode(state, name)));

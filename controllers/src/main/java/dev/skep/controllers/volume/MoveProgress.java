@@ -72,7 +72,7 @@ public record MoveProgress(
    *
    * @param name the volume's name
    * @param source the volume on the source, or empty if it does not exist
-   * @param stamp the stamp of the volume on the source, or null
+   * @param stamp the stamp that the volume on the source has or is about to get, or null
    * @param target the volume on the target, or empty if it does not exist
    * @param containers the names of the running containers that use the volume on the source
    */

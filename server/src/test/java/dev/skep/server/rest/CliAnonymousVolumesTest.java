@@ -112,7 +112,8 @@ class CliAnonymousVolumesTest {
     Polling.until(() -> manager.store().state().tasks().noneMatch(Task::occupiesNode));
     manager.volumes(OTHER).put(volume, later);
     assertThat(run(1, "volume release " + volume).err()).contains("starts without", "--force");
-    run(0, "volume release --force " + volume);
+    assertThat(run(0, "volume release --force " + volume).err())
+        .contains("keeps its data on node node-2");
 
     assertThat(run(1, "volume move " + volume + " node-1").err())
         .contains("--replace", "from node node-2");
@@ -141,6 +142,8 @@ class CliAnonymousVolumesTest {
     assertThat(run(0, "describe service rescue").out())
         .contains("node-2", "skep volume release --force " + volume);
 
+    assertThat(run(0, "volume ls").out()).containsPattern("node-2 .*released.*rescue");
+
     run(1, "volume release " + volume);
     run(0, "volume release --force " + volume);
 
@@ -150,10 +153,12 @@ class CliAnonymousVolumesTest {
   @Test
   void earlierCopyNeedsForceWhileTheLatestIsUnavailable() {
     loseSecondNode();
+    assertThat(run(0, "describe volume " + volume).out())
+        .contains("skep volume move " + volume + " node-1 --force");
 
     assertThat(run(1, "volume move " + volume + " node-1").err())
         .contains("node node-2, which is down", "is older", "--force");
-    run(0, "volume move --force " + volume + " node-1");
+    run(0, "volume move " + volume + " node-1 --force");
     assertThat(stored().node()).isEqualTo(SELF);
   }
 

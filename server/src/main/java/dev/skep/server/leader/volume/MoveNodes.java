@@ -67,6 +67,10 @@ final class MoveNodes implements AutoCloseable {
    * container refers, so the result stays valid for as long as one such container exists.
    */
   private @Nullable VolumeStamp stampOf(NodeVolumes node, Volume volume) {
+    if (volume.expectedStamp().isEmpty()) {
+      // The node stamps whichever volume it has, and can report that before the next step.
+      return volume.stamp();
+    }
     List<String> references = node.get(volumes -> volumes.references(volume.name()));
     @Nullable KnownStamp known = stamps.get(volume.name());
     @Nullable VolumeStamp stamp =

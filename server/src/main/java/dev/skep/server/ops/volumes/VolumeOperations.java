@@ -15,6 +15,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.StoredVolume;
@@ -257,8 +258,13 @@ public final class VolumeOperations {
       ClusterState state =
           commit(change, (latest, request) -> VolumeAdmission.release(latest, request, name));
       List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
-      return outcome(
-          state, name, List.of(DataLossWarnings.describeNextTask(state, name, released)));
+      String next =
+          SlotVolumes.findLatestCopy(state, name)
+              .map(node ->
+                  "the next task starts with a new volume, and volume %s keeps its data on node %s"
+                      .formatted(name, node.meta().name()))
+              .orElseGet(() -> DataLossWarnings.describeNextTask(state, name, released));
+      return outcome(state, name, List.of(next));
     });
   }
 

@@ -257,12 +257,13 @@ public final class VolumeViews {
 
   private VolumeView.Copy copy(String name, Optional<Volume> volume, Id node) {
     @Nullable VolumeSize size = copies.getOrDefault(name, Map.of()).get(node);
-    Optional<Id> bound = volume.map(Volume::node);
+    Optional<Id> current =
+        volume.map(Volume::node).or(() -> SlotVolumes.findLatestCopy(state, name).map(Node::id));
     VolumeCopy.Local copy = copyOn(name, node);
     String status = status(copy.role());
     Set<String> services =
         new TreeSet<>(mountedBy.getOrDefault(new Location(name, node), Set.of()));
-    if (bound.map(node::equals).orElse(status.equals("unbound"))) {
+    if (current.map(node::equals).orElse(status.equals("unbound"))) {
       services.addAll(followedBy.getOrDefault(name, Set.of()));
     }
     return new VolumeView.Copy(
