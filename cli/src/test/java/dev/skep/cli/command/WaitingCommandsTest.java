@@ -37,6 +37,7 @@ class WaitingCommandsTest {
               Map.entry("secret update", "key compose.yml"),
               Map.entry("config update", "key compose.yml"),
               Map.entry("service scale", "web=1"),
+              Map.entry("service restart", "web"),
               Map.entry("service promote", "web"),
               Map.entry("image update", "web"),
               Map.entry("service rollback", "web"),
