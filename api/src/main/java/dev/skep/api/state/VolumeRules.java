@@ -172,7 +172,9 @@ record VolumeRules(StateDraft draft) {
           && !volume.hasStandbyRounds()
           && !isMounted(volume.name())) {
         drop(volume);
-      } else if (updated.isLeftBehind() && updated.releasedNodes().isEmpty()) {
+      } else if (draft.featureLevel() >= FeatureLevel.SLOT_VOLUMES
+          && updated.isLeftBehind()
+          && updated.releasedNodes().isEmpty()) {
         drop(updated);
       } else if (!updated.equals(volume)) {
         store(Optional.of(volume), updated);
