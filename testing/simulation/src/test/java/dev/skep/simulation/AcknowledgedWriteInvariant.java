@@ -49,6 +49,10 @@ final class AcknowledgedWriteInvariant implements Invariant {
   private final Map<Id, Integer> losses = new HashMap<>();
 
   private final Map<Id, Assignment> assignments = new HashMap<>();
+
+  /** The volumes that a user has pruned before their bindings were confirmed. */
+  private final Set<String> pruned = new HashSet<>();
+
   private final Set<Id> acknowledged = new HashSet<>();
   private final Set<String> observed = new TreeSet<>();
 
@@ -148,6 +152,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
     } else if (place.path().equals(OWN)
         && (lost
             || previous.late()
+            || pruned.contains(previous.files().name)
             || losses.keySet().stream().anyMatch(node -> hadCopy(node, previous)))) {
       observed.add(place.service() + " started over");
     } else {
@@ -181,6 +186,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
             .filter(it -> it.node() == null ? volume.stamp != null : it.expectedStamp().isPresent())
             .isPresent();
     if (!confirmed) {
+      pruned.add(volume.name);
       writers.values().forEach(all -> all.removeIf(writer -> writer.files().equals(volume)));
       writers.values().removeIf(List::isEmpty);
     }
