@@ -170,7 +170,8 @@ record VolumeRules(StateDraft draft) {
           && updated.missing()
           && !volume.isBusy()
           && !volume.hasStandbyRounds()
-          && !isMounted(volume.name())) {
+          && !isMounted(volume.name())
+          && !mayBeIntactSlotVolume(volume, after)) {
         drop(volume);
       } else if (draft.featureLevel() >= FeatureLevel.SLOT_VOLUMES
           && updated.isLeftBehind()
@@ -180,6 +181,13 @@ record VolumeRules(StateDraft draft) {
         store(Optional.of(volume), updated);
       }
     }
+  }
+
+  /** A late report can lack the stamp, and the slot would not get a dropped volume back. */
+  private boolean mayBeIntactSlotVolume(Volume volume, Node node) {
+    return draft.featureLevel() >= FeatureLevel.SLOT_VOLUMES
+        && SlotVolumes.isSlotVolume(volume.name())
+        && node.description().hasLocalVolume(volume.name());
   }
 
   /** A release refers to one copy, and not to a later volume on the same node. */

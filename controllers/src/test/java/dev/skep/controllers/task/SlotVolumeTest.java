@@ -20,6 +20,7 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.placement.SlotVolumeHandover;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -139,6 +140,22 @@ class SlotVolumeTest {
     fixture.node("n2", Node.State.READY);
     bind();
     schedule();
+    assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
+  }
+
+  @Test
+  void slotKeepsItsVolumeIfALateReportLacksTheStamp() {
+    bind();
+    VolumeInventory stamped =
+        VolumeInventory.of(List.of(volume), List.of()).withStamps(Map.of(volume, stored().stamp()));
+    Mutation report =
+        new Mutation.DescribeNode(
+            Samples.id("n2"), fixture.node("n2").description().withVolumes(stamped));
+    fixture.apply(report);
+    list("n2", volume);
+    fixture.apply(report);
+    replace(true);
+
     assertThat(SlotVolumes.mountedBy(fixture.state(), next())).containsExactly(volume);
   }
 
