@@ -102,6 +102,13 @@ public final class SlotVolumes {
             Comparator.comparingLong((Task task) -> task.meta().version()).thenComparing(Task::id));
   }
 
+  /** Returns whether an assigned task has a slot volume, which need not be bound yet. */
+  public static boolean areUsedBy(ClusterState state, Task task) {
+    return !of(state, task).isEmpty()
+        || !listed(state, task).isEmpty()
+        || !expected(state, task).isEmpty();
+  }
+
   /** Returns the volumes that a task has created according to its node, and that are not known. */
   public static List<SlotVolumeName> listed(ClusterState state, Task task) {
     return nodeOf(state, task).stream()

@@ -149,8 +149,8 @@ public final class VolumeRecovery {
 
   /**
    * Returns the shell command with which the services of a volume continue from one of its copies.
-   * A comment at its end states what the user must do first. The result is empty if the copy is in
-   * use, or if no command can select it now.
+   * A comment at its end states what the user must do or know first. The result is empty if the
+   * copy is in use, or if no command can select it now.
    */
   public static Optional<String> command(ClusterState state, String name, VolumeCopy copy) {
     return switch (copy) {
@@ -189,7 +189,11 @@ public final class VolumeRecovery {
       case PREVIOUS, UNKNOWN ->
           bound.isEmpty()
               ? SlotVolumes.findLatestCopy(state, name)
-                  .map(latest -> Optional.of(move + " --force").filter(_ -> latest.isDown()))
+                  .map(latest ->
+                      Optional.of(
+                              "%s --force  # lacks the later writes on node %s"
+                                  .formatted(move, latest.meta().name()))
+                          .filter(_ -> latest.isDown()))
                   .orElse(Optional.of(move))
               : bound
                   .filter(it -> Failovers.isPrimaryLost(state, List.of(it)))

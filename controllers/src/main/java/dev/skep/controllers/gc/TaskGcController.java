@@ -11,6 +11,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
@@ -40,11 +41,21 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
    * @param limit the number of tasks to keep, including the current one; a negative value keeps all
    * @param fence the singleton fence of the service
    * @param records the IDs of the tasks that alone show where the service's files are
+   * @param holder the ID of the task that has the slot's current volumes, if there are any. It is
+   *     deleted last, because an earlier task would otherwise appear to have the latest data.
    */
-  public record View(List<PlacedTask> tasks, int limit, SingletonFence fence, Set<Id> records) {
+  public record View(
+      List<PlacedTask> tasks,
+      int limit,
+      SingletonFence fence,
+      Set<Id> records,
+      Optional<Id> holder) {
 
     private boolean mustKeep(PlacedTask placed, Instant now) {
-      return isNeeded(placed, now) || records.contains(placed.task().id());
+      Id id = placed.task().id();
+      return isNeeded(placed, now)
+          || records.contains(id)
+          || (holder.equals(Optional.of(id)) && tasks.stream().anyMatch(it -> isNeeded(it, now)));
     }
 
     private boolean isNeeded(PlacedTask placed, Instant now) {
@@ -121,7 +132,10 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
                 .map(PlacedTask::task)
                 .filter(task -> HostPathHistory.isOnlyRecord(state, task))
                 .map(Task::id)
-                .collect(Collectors.toSet())));
+                .collect(Collectors.toSet()),
+            SlotVolumes.holder(state, slot.service(), slot.key())
+                .filter(task -> SlotVolumes.areUsedBy(state, task))
+                .map(Task::id)));
   }
 
   @Override

@@ -1,7 +1,6 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -10,17 +9,12 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.Placement.Assignment;
 import dev.skep.controllers.placement.Placement.Obstacle;
 import dev.skep.controllers.placement.Placement.Unschedulable;
 import dev.skep.controllers.placement.TaskLayout.Member;
-import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
-import dev.skep.controllers.placement.VolumeRequirement.Blocked;
-import dev.skep.controllers.placement.VolumeRequirement.OnNode;
-import dev.skep.controllers.placement.VolumeRequirement.WithFiles;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,6 +43,7 @@ final class SchedulingPass {
   private final boolean awaitsHandovers;
   private final VolumePlacement volumes;
   private final HostPathPlacement hostPaths;
+  private final DataPlacement data;
   private final QuotaPlacement quotas;
   private final PlacementModel model;
   private final List<Assignment> assignments = new ArrayList<>();
@@ -67,6 +62,7 @@ final class SchedulingPass {
     this.limit = limit;
     this.volumes = new VolumePlacement(state);
     this.hostPaths = new HostPathPlacement(state);
+    this.data = new DataPlacement(state, now, model, volumes, hostPaths);
     this.quotas = new QuotaPlacement(state);
   }
 
@@ -277,7 +273,7 @@ final class SchedulingPass {
     tasks = spread(tasks, nodes, requirements);
     if (!tasks.isEmpty()
         && !lastResort.isEmpty()
-        && !expectsOtherNode(tasks.getFirst(), requirements)) {
+        && !data.expectsOtherNode(tasks.getFirst(), requirements)) {
       tasks = spread(tasks, CandidateNode.feasible(lastResort, requirements), requirements);
     }
     if (!tasks.isEmpty() && assignments.size() < limit) {
@@ -329,32 +325,6 @@ final class SchedulingPass {
   }
 
   /**
-   * Returns whether a node without disk pressure may soon be able to run a task, because it is
-   * connecting to a new leader or because a stopping task of the service still holds its capacity.
-   */
-  private boolean expectsOtherNode(Task task, TaskRequirements requirements) {
-    Set<Id> releasing =
-        state
-            .tasksOfService(task.service())
-            .filter(other -> other.occupiesNode() && !other.shouldRun())
-            .map(Task::node)
-            .collect(Collectors.toSet());
-    for (CandidateNode candidate : model.candidates()) {
-      Node node = candidate.node();
-      @Nullable NodeFilter failed = candidate.firstFailedFilter(requirements);
-      boolean connecting =
-          node.status().state() == Node.State.UNKNOWN
-              && node.availability() == Node.Availability.ACTIVE
-              && UnschedulableReason.mayAcceptTaskSoon(candidate, requirements);
-      boolean occupied = failed == NodeFilter.RESOURCES || failed == NodeFilter.HOST_PORTS;
-      if (!node.hasDiskPressure() && (connecting || (occupied && releasing.contains(node.id())))) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /**
    * Schedules the tasks that have pinned volumes or can return to their previous node. Returns the
    * remaining tasks.
    */
@@ -364,24 +334,10 @@ final class SchedulingPass {
       if (assignments.size() >= limit) {
         break;
       }
-      VolumeRequirement bound =
-          volumes.requirementOf(VolumeUse.of(state, task), requirements.constraints());
-      Optional<Reason> inUse = hostPaths.findPathInUse(task);
-      if (inUse.isPresent() && !(bound instanceof Blocked)) {
-        hold(task, inUse.get(), Obstacle.VOLUME_IN_USE);
-        continue;
-      }
-      switch (hostPaths.narrow(bound, task.service(), requirements.spec())) {
-        case WithFiles files -> placeWithFiles(task, files, requirements);
-        case Blocked(Reason reason) -> hold(task, reason, Obstacle.VOLUME_UNAVAILABLE);
-        case OnNode required -> placeOnVolumeNode(task, required, requirements);
-        case AnyNode any
-            when !any.volumes().isEmpty() || !HostPathPins.keptPaths(state, task).isEmpty() ->
-            placeAndBind(task, any, requirements);
-        case AnyNode _ ->
-            previousNode(task, requirements)
-                .ifPresentOrElse(
-                    node -> assign(task, node, List.of(), requirements), () -> remaining.add(task));
+      switch (data.choose(task, requirements, candidatesFor(task, requirements))) {
+        case DataPlacement.Assign it -> assign(task, it.node(), it.volumes(), requirements);
+        case DataPlacement.Hold it -> hold(task, it.reason(), it.obstacle());
+        case DataPlacement.Unconfined _ -> remaining.add(task);
       }
     }
     return remaining;
@@ -394,87 +350,6 @@ final class SchedulingPass {
     if (node != null && task.displacement()) {
       model.assign(SlotRequest.of(state, task, requirements.spec()), node, requirements);
     }
-  }
-
-  private void placeOnVolumeNode(Task task, OnNode required, TaskRequirements requirements) {
-    CandidateNode node = model.candidate(required.node());
-    Optional<Reason> unsuitable =
-        UnschedulableReason.forVolume(state, required, model::candidate, requirements);
-    Optional<String> inUse =
-        node.node().acceptsTasks()
-            ? volumes.findVolumeInUse(task, node.node(), required.volumes())
-            : Optional.empty();
-    if (inUse.isPresent()) {
-      hold(task, VolumeWaitReasons.inUse(inUse.get(), node.node()), Obstacle.VOLUME_IN_USE);
-    } else if (unsuitable.isPresent()) {
-      hold(task, unsuitable.get(), Obstacle.VOLUME_UNAVAILABLE);
-    } else {
-      assign(task, node, required.volumes(), requirements);
-    }
-  }
-
-  private void placeWithFiles(Task task, WithFiles files, TaskRequirements requirements) {
-    Optional<Reason> unsuitable =
-        UnschedulableReason.forFiles(files, model::candidate, requirements);
-    if (unsuitable.isPresent()) {
-      hold(task, unsuitable.get(), Obstacle.VOLUME_UNAVAILABLE);
-      return;
-    }
-    List<CandidateNode> nodes = files.nodes().stream().map(model::candidate).toList();
-    List<CandidateNode> preferred =
-        previousNode(task, requirements).filter(nodes::contains).map(List::of).orElse(nodes);
-    placeAndBind(task, new AnyNode(files.volumes(), List.of()), preferred, requirements);
-  }
-
-  private void placeAndBind(Task task, AnyNode any, TaskRequirements requirements) {
-    placeAndBind(task, any, candidatesFor(task, requirements), requirements);
-  }
-
-  /** Selects the node for new volumes, preferably one that suits all services that share them. */
-  private void placeAndBind(
-      Task task, AnyNode any, List<CandidateNode> nodes, TaskRequirements requirements) {
-    List<CandidateNode> feasible = new ArrayList<>();
-    List<Reason> occupied = new ArrayList<>();
-    for (CandidateNode node :
-        hostPaths.preferStack(
-            task, requirements.spec(), CandidateNode.feasible(nodes, requirements))) {
-      VolumeCopies.findIncompleteCopy(node.node(), any.volumes())
-          .ifPresentOrElse(occupied::add, () -> feasible.add(node));
-    }
-    if (feasible.isEmpty() && !occupied.isEmpty()) {
-      hold(task, occupied.getFirst(), Obstacle.VOLUME_UNAVAILABLE);
-      return;
-    }
-    List<CandidateNode> shared =
-        feasible.stream()
-            .filter(node -> any.sharedConstraints().stream().allMatch(c -> c.matches(node.node())))
-            .toList();
-    List<CandidateNode> suitable =
-        CandidateNode.avoidingDiskPressure(shared.isEmpty() ? feasible : shared);
-    List<CandidateNode> first = CandidateNode.leavingRoom(suitable, requirements);
-    @Nullable CandidateNode chosen =
-        model.spreadTree(first.isEmpty() ? suitable : first, requirements).peek();
-    if (chosen == null
-        || (chosen.node().hasDiskPressure() && expectsOtherNode(task, requirements))) {
-      Reason reason = UnschedulableReason.of(model.candidates(), requirements);
-      hold(task, reason, Obstacle.NO_SUITABLE_NODE);
-      return;
-    }
-    // After a release, the previous task can still be stopping on the node that has returned.
-    Optional<String> inUse = volumes.findVolumeInUse(task, chosen.node(), any.volumes());
-    if (inUse.isPresent()) {
-      hold(task, VolumeWaitReasons.inUse(inUse.get(), chosen.node()), Obstacle.VOLUME_IN_USE);
-    } else {
-      assign(task, chosen, any.volumes(), requirements);
-    }
-  }
-
-  private Optional<CandidateNode> previousNode(Task task, TaskRequirements requirements) {
-    return PreviousNode.of(task.service(), task.slotKey(), state)
-        .filter(_ -> new SlotVolumeHandover(state, now, task).home().isEmpty())
-        .flatMap(model::findCandidate)
-        .filter(node -> node.countedFailures() == 0)
-        .filter(node -> node.firstFailedFilter(requirements) == null);
   }
 
   /** Schedules a task where its slot's volumes are, and returns whether that node suits it. */

@@ -17,7 +17,9 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.gc.TaskGcController;
 import dev.skep.controllers.placement.SlotVolumeHandover;
+import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -267,5 +269,24 @@ class SlotVolumeTest {
     replace(true);
 
     assertThat(next().node()).isEqualTo(fixture.node("n1").id());
+  }
+
+  @Test
+  void holderIsDeletedAfterTheEarlierTasksOfItsSlot() {
+    Task first = fixture.oldestTask("db", 1);
+    Task second = addTask("second");
+    fixture.placeTask(second, "n1", TaskState.RUNNING);
+    Task.Status stopped = first.status().withState(TaskState.SHUTDOWN);
+    fixture.apply(new Mutation.SetDesiredState(first.id(), TaskState.REMOVE));
+    fixture.apply(new Mutation.SetDesiredState(second.id(), TaskState.REMOVE));
+    fixture.apply(new Mutation.ReportTask(second.id(), next().node(), stopped));
+
+    fixture.reconcile(new TaskGcController(), SlotId.of(first));
+    assertThat(SlotVolumes.holder(fixture.state(), first.service(), first.slotKey()))
+        .contains(next());
+
+    fixture.apply(new Mutation.ReportTask(first.id(), first.node(), stopped));
+    fixture.reconcile(new TaskGcController(), SlotId.of(first));
+    assertThat(fixture.state().tasks()).isEmpty();
   }
 }

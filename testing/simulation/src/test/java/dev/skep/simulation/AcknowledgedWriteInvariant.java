@@ -13,6 +13,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.simulation.SimEngine.Container;
 import dev.skep.simulation.SimEngine.Phase;
 import dev.skep.simulation.SimVolume.Content;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,6 +41,9 @@ final class AcknowledgedWriteInvariant implements Invariant {
   /** A path whose files all tasks of the service must see. */
   static final String COMMON = "/common";
 
+  /** Time after which a successor no longer waits for the first report of a task. */
+  private static final Duration REPORT_TIMEOUT = Duration.ofMinutes(1);
+
   private final SimWorld world;
 
   /** The containers that have acknowledged writes at each place, oldest first. */
@@ -52,6 +56,9 @@ final class AcknowledgedWriteInvariant implements Invariant {
 
   /** The volumes that a user has pruned before their bindings were confirmed. */
   private final Set<String> pruned = new HashSet<>();
+
+  /** The tasks that were told to stop, and whose start their nodes have not reported in time. */
+  private final Set<Id> overdue = new HashSet<>();
 
   private final Set<Id> acknowledged = new HashSet<>();
   private final Set<String> observed = new TreeSet<>();
@@ -102,6 +109,10 @@ final class AcknowledgedWriteInvariant implements Invariant {
           && after.node() != null) {
         assignments.put(
             after.id(), new Assignment(assignments.size(), losses.getOrDefault(after.node(), 0)));
+      } else if (change instanceof Change.Updated(Task before, Task after)
+          && !before.shouldRun()
+          && !after.status().at().isBefore(before.status().at().plus(REPORT_TIMEOUT))) {
+        overdue.add(after.id());
       }
     }
     for (SimHost host : world.hosts()) {
@@ -134,10 +145,11 @@ final class AcknowledgedWriteInvariant implements Invariant {
     boolean late =
         task.spec().container().mounts().stream().noneMatch(it -> it.target().equals(path))
             && earlier.stream().noneMatch(it -> has(files, it))
-            && state
-                .tasksInSlot(task.service(), state.task(task.id()).orElseThrow().slotKey())
-                .flatMap(it -> Stream.ofNullable(assignments.get(it.id())))
-                .anyMatch(it -> it.order() > assignment.order());
+            && (overdue.contains(task.id())
+                || state
+                    .tasksInSlot(task.service(), state.task(task.id()).orElseThrow().slotKey())
+                    .flatMap(it -> Stream.ofNullable(assignments.get(it.id())))
+                    .anyMatch(it -> it.order() > assignment.order()));
     earlier.add(position, new Writer(task.id(), task.node(), container, files, assignment, late));
   }
 

@@ -527,12 +527,14 @@ class ScriptedVolumeSimulationTest
       await("the data is exchanged", () -> !data().exchanges.isEmpty());
       crash(host);
       world.submit("cancel", (state, it) -> VolumeRestoreAdmission.cancel(state, it, VOLUME));
-      awaitRestore(Phase.FAILED);
+      String previous = awaitRestore(Phase.FAILED).stagingVolume();
 
       world.boot(host);
 
       await("the volume is outdated", () -> hasOccurred("rewound primary detected"));
       assertThat(host.engine().hasWriter(VOLUME)).as("a task uses the snapshot").isFalse();
+      world.runFor(60_000);
+      assertThat(host.engine().volume(previous)).as("the previous data").isPresent();
     }
 
     private void failOverWithoutImage(SimHost primary) {
