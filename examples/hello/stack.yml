@@ -1,6 +1,6 @@
 # Three replicas of a small web service, published on port 8080 of every node.
 #
-#   skep apply -f examples/hello/stack.yml --wait
+#   skep apply -f examples/hello/stack.yml
 #   skep service ps hello_web                                  # list the tasks
 #   HELLO_IMAGE=registry.example/web:2 skep apply -f examples/hello/stack.yml      # start a rolling update
 version: "3.13"

@@ -1,6 +1,6 @@
 # A service that runs at most one task, and a service that stops when its node cannot reach a manager.
 #
-#   skep apply -f examples/singleton/stack.yml --wait
+#   skep apply -f examples/singleton/stack.yml
 #   skep service ps singleton_ledger      # if its node is disconnected, shows when the replacement can start
 name: singleton
 

@@ -1,7 +1,7 @@
 # The voting app. The voting page queues votes, a worker stores them in the database, and the results page counts them.
 #
 #   skep node update --label-add storage=yes HOST        # the node that stores the votes
-#   skep apply -f examples/voting/stack.yml --wait
+#   skep apply -f examples/voting/stack.yml
 #
 # Vote on port 5000 of any node, and view the results on port 5001 of any node.
 version: "3.13"

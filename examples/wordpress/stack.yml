@@ -1,6 +1,6 @@
 # WordPress and its database.
 #
-#   skep apply -f examples/wordpress/stack.yml --wait
+#   skep apply -f examples/wordpress/stack.yml
 #
 # The blog is published on port 8080 of every node.
 version: "3.13"

@@ -34,7 +34,7 @@ jobs:
       - name: Deploy the preview
         if: github.event.action != 'closed'
         run: |
-          skep apply -f compose.yml --stack "$STACK" --ttl 3d --build --wait
+          skep apply -f compose.yml --stack "$STACK" --ttl 3d --build
           echo "Preview: https://$PREVIEW_HOST" | tee -a "$GITHUB_STEP_SUMMARY"
       - name: Remove the preview
         if: github.event.action == 'closed'

@@ -1,5 +1,8 @@
 package dev.skep.server;
 
+import java.util.stream.Stream;
+import java.util.Collections;
+import java.util.ArrayList;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.testbed.process.ExecResult;
@@ -14,7 +17,8 @@ import java.util.Map;
 
 /**
  * Runs the CLI in the test's own process. Starting a separate process costs about a second of CPU
- * time, which is too slow for tests that poll for a condition.
+ * time, which is too slow for tests that poll for a condition. Commands run {@linkplain #detached
+ * detached}.
  *
  * @param directory the working directory
  * @param environment the complete set of environment variables
@@ -29,6 +33,20 @@ public record InProcessCli(
   /** Creates a CLI that waits in real time. */
   public InProcessCli(Path directory, Map<String, String> environment) {
     this(directory, environment, InstantSource.system(), Thread::sleep);
+  }
+
+  /**
+   * Adds {@code --detach} to the commands that also have {@code --wait}. Most tests act while a
+   * change is in progress, or wait for a condition of their own.
+   */
+  public static String[] detached(String... arguments) {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    Stream.of("apply", "stack rollback", "job run", "backup run")
+        .map(command -> List.of(command.split(" ")))
+        .filter(command -> Collections.indexOfSubList(all, command) == 0)
+        .findFirst()
+        .ifPresent(command -> all.add(command.size(), "--detach"));
+    return all.toArray(String[]::new);
   }
 
   /** Runs a command and returns its output and exit code. */
@@ -52,7 +70,7 @@ public record InProcessCli(
                 clock,
                 sleeper,
                 action -> () -> {}),
-            arguments);
+            detached(arguments));
     return new ExecResult(
         List.of(arguments),
         code,

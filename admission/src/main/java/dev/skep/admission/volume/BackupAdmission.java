@@ -121,7 +121,7 @@ public final class BackupAdmission {
     if (BackupTargets.lastSnapshots(state, backup).isEmpty()) {
       throw Rejection.failedPrecondition(
           "backup " + backup.meta().name() + " has not saved a complete snapshot yet",
-          "Run 'skep backup run --wait %s' first.".formatted(backup.meta().name()));
+          "Run 'skep backup run %s' first.".formatted(backup.meta().name()));
     }
     JobHistory queued = enqueue(backup, "verification", backup.verification().history());
     TransactionBuilder tx = builder(request);

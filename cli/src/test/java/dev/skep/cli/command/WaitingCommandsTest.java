@@ -2,6 +2,7 @@ package dev.skep.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.SimulatedWaits;
@@ -29,9 +30,9 @@ class WaitingCommandsTest {
   private static final Map<String, String> ARGUMENTS =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry("apply", "-f compose.yml --stack shop --wait"),
+              Map.entry("apply", "-f compose.yml --stack shop"),
               Map.entry("stack deploy", "-c compose.yml --detach=false shop"),
-              Map.entry("stack rollback", "shop --wait"),
+              Map.entry("stack rollback", "shop"),
               Map.entry("service create", "--name web web:1"),
               Map.entry("service update", "--force web"),
               Map.entry("secret update", "key compose.yml"),
@@ -50,8 +51,8 @@ class WaitingCommandsTest {
               Map.entry("git sync", "prod"),
               Map.entry("route suspend", "a.test"),
               Map.entry("route resume", "b.test"),
-              Map.entry("job run", "--wait report"),
-              Map.entry("backup run", "--wait nightly"),
+              Map.entry("job run", "report"),
+              Map.entry("backup run", "nightly"),
               Map.entry("volume failover", "data"),
               Map.entry("volume move", "data b"),
               Map.entry("volume restore", "data"),
@@ -201,6 +202,14 @@ class WaitingCommandsTest {
     assertThat(run(command, "1s")).as(waits.err()).isEqualTo(3);
     assertThat(waits.err()).contains("Error: timed out after 1 s: ").containsPattern(CONTINUATION);
     assertThat(waits.elapsed()).isEqualTo(Duration.ofSeconds(1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"apply", "stack rollback", "job run", "backup run"})
+  void detachReturnsWithoutAPoll(String command) {
+    assertThat(run(command, "1s --detach")).as(waits.err()).isZero();
+    assertThat(daemon.requests()).noneMatch(request -> request.contains("fresh=true"));
+    assertThat(waits.elapsed()).isZero();
   }
 
   /** A manager without a quorum answers other reads from its outdated state. */

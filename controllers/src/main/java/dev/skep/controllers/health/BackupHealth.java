@@ -189,7 +189,7 @@ final class BackupHealth {
                     .lastFinished()
                     .map(run -> "run " + run.number() + " succeeded")
                     .orElse(
-                        "the backup has not run yet; test it with 'skep backup run --wait %s'"
+                        "the backup has not run yet; test it with 'skep backup run %s'"
                             .formatted(backup.meta().name())),
                 since));
   }

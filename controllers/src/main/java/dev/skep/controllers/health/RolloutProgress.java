@@ -90,7 +90,7 @@ public record RolloutProgress(
     return progress.after(recorded, sync.message());
   }
 
-  /** As in {@code skep apply --wait}, the floating addresses of the source must serve clients. */
+  /** As in {@code skep apply}, the floating addresses of the source must serve clients. */
   private static RolloutProgress ofAddresses(
       ClusterHealth health, GitSource source, boolean overdue) {
     ClusterState state = health.state();

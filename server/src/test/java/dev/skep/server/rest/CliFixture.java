@@ -3,6 +3,7 @@ package dev.skep.server.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.server.InProcessCli;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.Id;
 import dev.skep.cli.command.RootCommand;
@@ -156,7 +157,7 @@ final class CliFixture implements AutoCloseable {
             Thread::sleep,
             _ -> () -> {});
     return new CliResult(
-        RootCommand.run(terminal, arguments), out.toString(UTF_8), err.toString(UTF_8));
+        RootCommand.run(terminal, InProcessCli.detached(arguments)), out.toString(UTF_8), err.toString(UTF_8));
   }
 
   /** Runs a command, asserts that it succeeds, and returns its standard output. */

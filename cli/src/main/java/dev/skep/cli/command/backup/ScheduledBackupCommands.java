@@ -1,5 +1,6 @@
 package dev.skep.cli.command.backup;
 
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.JobView.RunView;
@@ -121,10 +122,7 @@ final class ScheduledBackupCommands {
     @Parameters(paramLabel = "BACKUP", description = "Name of the backup")
     private String name = "";
 
-    @Option(
-        names = {"-w", "--wait"},
-        description = "Wait for the run, and exit with code 3 if it fails")
-    private boolean waits;
+    @Mixin private DetachOption detach = new DetachOption();
 
     @Option(
         names = "--verify",
@@ -147,7 +145,7 @@ final class ScheduledBackupCommands {
       String noun = verifies ? "verification" : "run";
       String label = noun + " " + number + " of backup " + name;
       println("Requested " + label + ".");
-      if (waits) {
+      if (detach.waits()) {
         String history = (verifies ? "skep describe backup " : "skep backup history ") + name;
         timeout
             .waiter(invocation())

@@ -43,7 +43,10 @@ final class RunningTaskResolver {
    * data. Returns another task that the reference identifies only if that slot has been removed.
    */
   static TaskView follow(DaemonClient daemon, String reference, TaskView previous) {
-    List<TaskView> tasks = candidates(daemon, reference);
+    return follow(candidates(daemon, reference), reference, previous);
+  }
+
+  static TaskView follow(List<TaskView> tasks, String reference, TaskView previous) {
     String slot = previous.slot() == 0 ? previous.node() : String.valueOf(previous.slot());
     List<TaskView> own =
         inSlot(tasks, slot).stream().filter(task -> !task.desired().equals("remove")).toList();

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.model.StackExpiry;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
@@ -81,10 +82,7 @@ public final class ApplyCommand extends ClientCommand {
               + " time, such as 8h or 3d")
   private Duration ttl = Duration.ZERO;
 
-  @Option(
-      names = {"-w", "--wait"},
-      description = "Wait until all services are running and stable")
-  private boolean wait;
+  @Mixin private DetachOption detach = new DetachOption();
 
   @Option(
       names = {"-o", "--output"},
@@ -148,12 +146,12 @@ public final class ApplyCommand extends ClientCommand {
               .formatted(
                   changes.stack(), dryRun ? "would expire" : "expires", StackExpiry.format(ttl)));
     }
-    if (wait && !dryRun) {
+    if (detach.waits() && !dryRun) {
       waitOptions.awaitStacks(this, upload.stacks(), changes);
     }
-    List<RouteView> routes = routes(upload, changes, wait);
+    List<RouteView> routes = routes(upload, changes, detach.waits());
     print(RouteFormatter.summary(routes));
-    if (wait) {
+    if (detach.waits()) {
       AppliedRoutes.requireNoneFailed(routes);
     }
     return ok();
@@ -188,7 +186,7 @@ public final class ApplyCommand extends ClientCommand {
       throw e;
     }
     ChangeReport changes = RecordMapper.read(report, ChangeReport.class);
-    if (!wait || dryRun) {
+    if (!detach.waits() || dryRun) {
       String outcome = dryRun || DiffFormatter.isEmpty(changes) ? "unchanged" : "applied";
       printOutcome(withRoutes(report, routes(upload, changes, false)), outcome, "");
       return ok();

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.service;
 
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.JobView.RunView;
@@ -62,10 +63,7 @@ public final class JobCommands extends CommandGroup {
     @Parameters(paramLabel = "JOB", description = "Name of the job")
     private String name = "";
 
-    @Option(
-        names = {"-w", "--wait"},
-        description = "Wait for the run, and exit with code 3 if it fails")
-    private boolean waits;
+    @Mixin private DetachOption detach = new DetachOption();
 
     @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
@@ -78,7 +76,7 @@ public final class JobCommands extends CommandGroup {
               .runs()
               .getFirst();
       println("Requested " + label(run) + ".");
-      if (waits) {
+      if (detach.waits()) {
         timeout
             .waiter(invocation())
             .await(Waiter.continuation("The run", "skep job history " + name), _ -> check(run));

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.stack;
 
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
@@ -36,10 +37,7 @@ final class StackRollbackCommand extends ClientCommand {
   @Option(names = "--dry-run", description = "Show what would change without applying it")
   private boolean dryRun;
 
-  @Option(
-      names = {"-w", "--wait"},
-      description = "Wait until all services are running and stable")
-  private boolean wait;
+  @Mixin private DetachOption detach = new DetachOption();
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
 
@@ -65,7 +63,7 @@ final class StackRollbackCommand extends ClientCommand {
             ChangeReport.class);
     ProblemFormatter.printWarnings(changes, invocation().err());
     print(ChangeFormatter.format(changes, dryRun));
-    if (wait && !dryRun) {
+    if (detach.waits() && !dryRun) {
       waitOptions.awaitStacks(this, List.of(stack), changes);
     }
     return ok();

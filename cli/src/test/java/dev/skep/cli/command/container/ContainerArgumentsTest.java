@@ -53,6 +53,14 @@ class ContainerArgumentsTest {
   }
 
   @Test
+  void staysOnTheChosenNodeOfAGlobalService() {
+    TaskView onA = task("agent.a", 0, "a", "running", "running");
+    TaskView onB = task("agent.b", 0, "b", "running", "running");
+
+    assertThat(RunningTaskResolver.follow(List.of(onA, onB), "agent", onB)).isEqualTo(onB);
+  }
+
+  @Test
   void matchesGlobalServiceSlotByNodeName() {
     List<TaskView> tasks =
         List.of(

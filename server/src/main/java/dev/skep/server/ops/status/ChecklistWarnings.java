@@ -345,7 +345,7 @@ final class ChecklistWarnings {
         .map(name ->
             Warning.of(
                 WarningReason.BACKUP_NOT_RUN,
-                "backup %1$s has not saved anything yet; run 'skep backup run --wait %1$s'"
+                "backup %1$s has not saved anything yet; run 'skep backup run %1$s'"
                     .formatted(name)));
   }
 

@@ -75,7 +75,7 @@ public final class SnapshotRemoval {
           throw Rejection.failedPrecondition(
               "snapshot %s is the latest one of %s, which backup %s still saves"
                   .formatted(last.id(), last.target(), name),
-              "To save a newer one, run 'skep backup run --wait %s'.".formatted(name));
+              "To save a newer one, run 'skep backup run %s'.".formatted(name));
         });
   }
 

@@ -138,7 +138,7 @@ public final class GitSyncBenchmark {
     String clone = directory.resolve("clone-" + version).toString();
     long begin = System.nanoTime();
     Command.of("git", "clone", "-q", "--depth", "1", cloned.httpUrl(), clone).run().orThrow();
-    skep("apply", "-R", "-f", clone, "--set", "cloned");
+    skep("apply", "--detach", "-R", "-f", clone, "--set", "cloned");
     return System.nanoTime() - begin;
   }
 

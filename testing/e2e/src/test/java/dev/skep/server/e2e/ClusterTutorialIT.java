@@ -36,7 +36,7 @@ class ClusterTutorialIT {
               echo recovered; exec sleep 9999
       volumes: {state: {}}
       END
-      skep apply -f ~/shop.yml --stack shop
+      skep apply --detach -f ~/shop.yml --stack shop
       until skep logs shop_queue | grep -q recovered; do sleep 2; done
       """;
 

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import dev.skep.server.InProcessCli;
 import dev.skep.server.e2e.RealCluster;
 import dev.skep.server.e2e.SimulatedSystemd;
 import dev.skep.server.e2e.chaos.Operation.Resource;
@@ -77,6 +78,9 @@ final class ChaosCluster implements AutoCloseable {
 
   /** The distribution of the CLI, and of each host when its daemon first starts. */
   private volatile Path distribution;
+
+  /** Whether each CLI has {@code apply --detach}. The previous release does not wait anyway. */
+  private final Map<String, Boolean> hasDetachOption = new ConcurrentHashMap<>();
 
   /** Takes over a test bed on which no daemon runs yet. */
   ChaosCluster(TestBed bed, Path distribution, Recorder recorder) {
@@ -242,7 +246,11 @@ final class ChaosCluster implements AutoCloseable {
   }
 
   private Command cli(Host host, String... arguments) {
-    return Command.of(List.of(distribution.resolve("bin/skep").toString()), arguments)
+    String skep = distribution.resolve("bin/skep").toString();
+    boolean detaches =
+        hasDetachOption.computeIfAbsent(
+            skep, _ -> Command.of(skep, "apply", "--help").run().stdout().contains("--detach"));
+    return Command.of(List.of(skep), detaches ? InProcessCli.detached(arguments) : arguments)
         .withEnvironment(
             Map.of(
                 "SKEP_SOCKET", RealCluster.socket(host).toString(),
