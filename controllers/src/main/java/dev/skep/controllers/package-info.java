@@ -87,6 +87,7 @@
  * <tr><td>Service</td><td>the proxy</td><td>Put</td><td>ProxyController</td></tr>
  * <tr><td>ServiceRevision</td><td>the proxy</td><td>Put</td><td>ProxyController</td></tr>
  * <tr><td>Service.update</td><td>the update has not failed</td><td>ReportUpdate</td><td>RollingUpdateController</td></tr>
+ * <tr><td>Service.update</td><td>on probation</td><td>ReportUpdate</td><td>ProbationController</td></tr>
  * <tr><td>Service.update</td><td>the update failed</td><td>ReportUpdate</td><td>RollbackController</td></tr>
  * <tr><td>Service.rebalance</td><td>always</td><td>ReportRebalance</td><td>RebalanceController</td></tr>
  * <tr><td>Service.endpoint</td><td>always</td><td>AllocateService</td><td>AllocationController</td></tr>

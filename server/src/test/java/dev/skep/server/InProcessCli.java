@@ -1,8 +1,5 @@
 package dev.skep.server;
 
-import java.util.stream.Stream;
-import java.util.Collections;
-import java.util.ArrayList;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.testbed.process.ExecResult;
@@ -12,8 +9,11 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Runs the CLI in the test's own process. Starting a separate process costs about a second of CPU

@@ -66,7 +66,8 @@ final class ComposeFields {
     ContainerSpec withoutArchives =
         container.withSecrets(container.secrets().stream().filter(it -> !it.archive()).toList());
     ServiceSpec plain = spec.withTask(spec.task().withContainer(withoutArchives));
-    service.addRecord("", "", ApiCodec.toTree(plain.withRoutes(List.of())));
+    service.addRecord(
+        "", "", ApiCodec.toTree(plain.withRoutes(List.of()).withReleaseDefaults(null)));
     container.secrets().stream()
         .filter(FileReference::archive)
         .forEach(file -> service.addArchive(container, file));

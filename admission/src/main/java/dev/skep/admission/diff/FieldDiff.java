@@ -1,6 +1,7 @@
 package dev.skep.admission.diff;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -9,9 +10,12 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeSharing;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the field-level differences between the current and desired versions of an object. */
@@ -55,9 +59,24 @@ public final class FieldDiff {
             ComposeFields.of(live),
             ComposeFields.of(desired),
             Drift.of(state, service, applied)::setBy);
-    return changes.isEmpty()
-        ? List.of(new FieldChange("order", "current order of entries", "order in the file", ""))
-        : changes;
+    if (!changes.isEmpty()) {
+      return changes;
+    }
+    return List.of(
+        Objects.equals(live.releaseDefaults(), desired.releaseDefaults())
+            ? new FieldChange("order", "current order of entries", "order in the file", "")
+            : new FieldChange("unset keys", describeUnset(live), describeUnset(desired), ""));
+  }
+
+  private static String describeUnset(ServiceSpec spec) {
+    ReleaseDefaults unset = spec.defaulted();
+    return Stream.of(
+            unset.updateOrder() ? "update_config.order" : "",
+            unset.failureAction() ? "update_config.failure_action" : "",
+            unset.rollbackOrder() ? "rollback_config.order" : "",
+            unset.errorRate() ? "x-skep.rollout" : "")
+        .filter(key -> !key.isEmpty())
+        .collect(Collectors.joining(", "));
   }
 
   /**

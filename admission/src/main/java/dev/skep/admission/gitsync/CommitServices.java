@@ -101,7 +101,12 @@ final class CommitServices {
 
   /** Returns the IDs of the services that the previous commit was still following. */
   private Set<Id> inherited(GitSource source, Function<GitSync, List<Id>> revisions) {
-    return source.lastApplied().map(revisions).orElse(List.of()).stream()
+    return source
+        .lastApplied()
+        .filter(sync -> !sync.isWatched())
+        .map(revisions)
+        .orElse(List.of())
+        .stream()
         .flatMap(id -> state.serviceRevision(id).stream())
         .map(ServiceRevision::service)
         .collect(Collectors.toSet());

@@ -36,6 +36,7 @@ final class AnonymousVolumeWarnings {
     Stream<String> order =
         data.kept(Storage.ANONYMOUS_VOLUME).stream()
             .filter(_ -> next.update().order() == Order.START_FIRST)
+            .filter(_ -> !next.defaulted().updateOrder())
             .limit(1)
             .map(mount ->
                 ("service %s uses stop-first instead of start-first, because its next task gets the"

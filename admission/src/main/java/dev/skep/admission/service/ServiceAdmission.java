@@ -30,6 +30,7 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.state.SafeReleases;
 import dev.skep.api.state.VolumeSharing;
 import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.ImageName;
@@ -56,7 +57,7 @@ public final class ServiceAdmission {
                     request.transaction(), name -> state.serviceByName(name).isPresent()))
             : desired;
     TransactionBuilder tx = new TransactionBuilder(request, "service create");
-    ServiceSpec spec = references(state, tx).resolve(withVolumeSharing(state, tx, named));
+    ServiceSpec spec = resolve(state, tx, named);
     if (state.serviceByName(spec.name()).isPresent()) {
       throw alreadyExists(spec.name());
     }
@@ -94,7 +95,7 @@ public final class ServiceAdmission {
     checkMode(current, desired);
     AutoscaleAdmission.checkBounds(desired);
     TransactionBuilder tx = new TransactionBuilder(request, "service update");
-    ServiceSpec spec = references(state, tx).resolve(withVolumeSharing(state, tx, desired));
+    ServiceSpec spec = resolve(state, tx, desired);
     warnIfStackExpires(state, tx, spec);
     if (spec.equals(current)) {
       return resumeIfPaused(state, tx, service, spec);
@@ -146,11 +147,13 @@ public final class ServiceAdmission {
     return ReplicaVolumes.resolve(state, tx, desired, ReplicaVolumes.Origin.COMMAND);
   }
 
-  private static ServiceReferences references(ClusterState state, TransactionBuilder tx) {
+  private static ServiceSpec resolve(
+      ClusterState state, TransactionBuilder tx, ServiceSpec desired) {
     return new ServiceReferences(
-        new StackNetworks(state, tx),
-        new StackPayloads(state, Kind.SECRET, tx),
-        new StackPayloads(state, Kind.CONFIG, tx));
+            new StackNetworks(state, tx),
+            new StackPayloads(state, Kind.SECRET, tx),
+            new StackPayloads(state, Kind.CONFIG, tx))
+        .resolve(SafeReleases.resolve(withVolumeSharing(state, tx, desired), state.featureLevel()));
   }
 
   /**

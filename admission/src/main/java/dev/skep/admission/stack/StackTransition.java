@@ -15,6 +15,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackExpiry;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.SafeReleases;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import java.time.Duration;
@@ -118,6 +119,7 @@ public final class StackTransition {
     List<ServiceSpec> specs =
         desired.services().stream()
             .map(spec -> ReplicaVolumes.resolve(state, tx, spec, ReplicaVolumes.Origin.FILE))
+            .map(spec -> SafeReleases.resolve(spec, state.featureLevel()))
             .map(references::resolve)
             .toList();
     Map<String, Id> applied = stack.before().map(Stack.Revision::services).orElse(Map.of());

@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  * @param changes summaries of the changed objects, without confidential values
  * @param problems the errors and warnings, each as {@code file:line:column: message}
  * @param services the applied {@linkplain ServiceRevision revisions} of the services that must
- *     become healthy; empty once they are, or once a later sync has taken them over
+ *     become healthy; empty once they can no longer fail the commit, or once a later sync has taken
+ *     them over
  * @param monitored the revisions of the source's other services that were healthy before the
  *     commit, and must remain so; emptied like {@code services}
  * @param monitor how long the monitored services must remain healthy after the rollout
@@ -72,6 +73,11 @@ public record GitSync(
   /** Returns a copy with a cause, if the source reports it. Only then is the level high enough. */
   public GitSync withCauseFor(GitSource source, String text) {
     return withCause(source.spec().reportStatus() == null ? "" : text);
+  }
+
+  /** Returns whether the commit has converged, but its services can still fail it. */
+  public boolean isWatched() {
+    return outcome == RolloutOutcome.CONVERGED && !(services.isEmpty() && monitored.isEmpty());
   }
 
   /** Returns a copy that no longer follows any service. */

@@ -54,12 +54,6 @@ public record ImageUpdateSpec(
   public ServiceSpec.UpdatePolicy withDefaultAction(ServiceSpec.UpdatePolicy update) {
     return mode == Mode.NOTIFY
         ? update
-        : new ServiceSpec.UpdatePolicy(
-            update.parallelism(),
-            update.delay(),
-            ServiceSpec.UpdatePolicy.FailureAction.ROLLBACK,
-            update.monitor(),
-            update.maxFailureRatio(),
-            update.order());
+        : update.withOnFailure(ServiceSpec.UpdatePolicy.FailureAction.ROLLBACK);
   }
 }

@@ -1079,6 +1079,15 @@ public enum ReasonCode {
       "The update has failed, and is paused because its rollback would take a bound volume from the service.",
       "",
       "{causes}; not rolled back, because the previous spec would start tasks without the data of a bound volume"),
+  ROLLBACK_ENDANGERS_DATA(
+      "The update has failed, and is paused because the new image may have converted the service's data.",
+      "service",
+      "{causes}; not rolled back, because the new image may have changed the service's data; if the previous image can still read it, run '{remedy1}'",
+      destructive("skep service rollback {service}", "Run the previous image on the current data")),
+  PROBATION_FAILED(
+      "The tasks of a release have kept failing in the minutes after its update, unlike those of the previous release.",
+      "",
+      "lasting failures after the update had completed[, last the {causes}]"),
   ROLLBACK_REJECTED(
       "The update has failed, and is paused because the previous spec conflicts with another object or exceeds the limits of a deployer.",
       "problem",

@@ -204,10 +204,14 @@ public record Service(
             && reviewOrEmpty().answerTo(update).isPresent());
   }
 
-  /** Returns the comparison with which the latest update completed, if it lacked evidence. */
-  public Optional<Reason> updateWarning() {
+  /**
+   * Returns the comparison with which the latest update completed, if it lacked evidence. One that
+   * nobody has asked for is only reported if it has seen errors.
+   */
+  public Optional<Reason> updateWarning(ServiceSpec spec) {
     return reviewOrEmpty()
         .result(ReasonCode.ERROR_RATE_UNKNOWN, ReasonCode.ERROR_RATE_OVERRIDDEN)
+        .filter(it -> !spec.defaulted().errorRate() || !it.argument("newErrors").equals("0"))
         .filter(_ -> update == null || update.state() == UpdateStatus.State.COMPLETED);
   }
 

@@ -63,6 +63,8 @@ import org.jspecify.annotations.Nullable;
  *     does not restart tasks.
  * @param sharesVolumes whether several tasks use one copy of each kept named volume, as in Compose,
  *     instead of one copy on each node, as in Swarm. Changing it does not restart tasks.
+ * @param releaseDefaults the release settings that skep has chosen, or null if the service follows
+ *     Swarm's rules. Changing them does not restart tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -84,7 +86,8 @@ public record ServiceSpec(
     @SinceLevel(2) @Nullable DisruptionSpec disruption,
     @SinceLevel(2) List<String> stackDependencies,
     @SinceLevel(2) @Nullable ImageUpdateSpec imageUpdate,
-    @SinceLevel(3) boolean sharesVolumes)
+    @SinceLevel(3) boolean sharesVolumes,
+    @SinceLevel(3) @Nullable ReleaseDefaults releaseDefaults)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -123,7 +126,13 @@ public record ServiceSpec(
         null,
         List.of(),
         null,
-        false);
+        false,
+        null);
+  }
+
+  /** Returns the release settings that skep has chosen, which can be none. */
+  public ReleaseDefaults defaulted() {
+    return releaseDefaults == null ? ReleaseDefaults.NONE : releaseDefaults;
   }
 
   /** Returns whether the tasks wait for any service, in this stack or another. */
@@ -443,6 +452,16 @@ public record ServiceSpec(
     public static UpdatePolicy defaults() {
       return new UpdatePolicy(
           1, Duration.ZERO, FailureAction.PAUSE, Duration.ofSeconds(5), 0, Order.STOP_FIRST);
+    }
+
+    /** Returns a copy with another order. */
+    public UpdatePolicy withOrder(Order next) {
+      return new UpdatePolicy(parallelism, delay, onFailure, monitor, maxFailureRatio, next);
+    }
+
+    /** Returns a copy with another failure action. */
+    public UpdatePolicy withOnFailure(FailureAction next) {
+      return new UpdatePolicy(parallelism, delay, next, monitor, maxFailureRatio, order);
     }
 
     /** The action to take when an update fails. */

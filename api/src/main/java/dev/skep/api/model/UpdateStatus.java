@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  *     update and after completion
  * @param checkRequestedAt since when the phase has only been waiting for a {@linkplain
  *     RolloutReview#answerTo comparison of error rates}, or null if it is not waiting for one
+ * @param probation the time in which a completed update can still fail, or null if there is none
  */
 @Withers
 public record UpdateStatus(
@@ -41,7 +43,8 @@ public record UpdateStatus(
     List<Id> failed,
     @Nullable ImagePull pull,
     @Nullable Phase phase,
-    @Nullable Instant checkRequestedAt)
+    @Nullable Instant checkRequestedAt,
+    @SinceLevel(3) @Nullable Probation probation)
     implements UpdateStatusBuilder.With {
   /**
    * Maximum number of failed tasks that are tracked. An update with more failures is considered
@@ -74,6 +77,14 @@ public record UpdateStatus(
       nodes = Immutable.list(nodes);
     }
   }
+
+  /**
+   * The time after an update in which its release is rolled back if it keeps failing.
+   *
+   * @param until the end of the probation
+   * @param since the time from which failures count, or null while something else can explain them
+   */
+  public record Probation(Instant until, @Nullable Instant since) {}
 
   /** The phase of an update of a service that has a {@link RolloutSpec}. */
   public enum Phase {
@@ -117,6 +128,7 @@ public record UpdateStatus(
         List.of(),
         null,
         null,
+        null,
         null);
   }
 
@@ -127,7 +139,7 @@ public record UpdateStatus(
    */
   public static UpdateStatus rollingBack(Id revision, Instant now, Reason reason) {
     return new UpdateStatus(
-        State.ROLLBACK_STARTED, revision, now, null, reason, 0, List.of(), null, null, null);
+        State.ROLLBACK_STARTED, revision, now, null, reason, 0, List.of(), null, null, null, null);
   }
 
   /** Returns the status message in Swarm's wording, for example {@code update completed}. */
@@ -212,7 +224,11 @@ public record UpdateStatus(
 
   /** Returns a copy that requests a rollback because of the given failure. */
   public UpdateStatus awaitingRollback(Reason failure) {
-    return withState(State.FAILED).withReason(failure).withPull(null);
+    return withState(State.FAILED)
+        .withReason(failure)
+        .withPull(null)
+        .withCompletedAt(null)
+        .withProbation(null);
   }
 
   /** Returns a copy that is paused because of the given failure. */

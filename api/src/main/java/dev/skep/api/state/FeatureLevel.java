@@ -72,6 +72,9 @@ public final class FeatureLevel {
   /** The level of the nodes that create slot volumes. The cluster can have a lower one. */
   public static final int SLOT_VOLUMES = 3;
 
+  /** The level from which unset release settings get safe values, and releases have a probation. */
+  public static final int RELEASE_DEFAULTS = 3;
+
   private static final int SUPPORTED = 3;
 
   private FeatureLevel() {}

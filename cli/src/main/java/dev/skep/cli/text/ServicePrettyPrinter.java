@@ -51,6 +51,7 @@ public final class ServicePrettyPrinter {
     placement(task.placement());
     policy("UpdateConfig:", " Update order:      ", spec.update());
     policy("RollbackConfig:", " Rollback order:    ", spec.rollback());
+    out.addIf(detail.releases() != null, "Releases:\t" + detail.releases());
     budget(detail.budget());
     out.addIf(detail.imageUpdates() != null, "Image Updates:\t" + detail.imageUpdates());
     out.addIf(

@@ -2,7 +2,6 @@ package dev.skep.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.SimulatedWaits;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Checks that all commands that wait handle timeouts and outages in the same way. */

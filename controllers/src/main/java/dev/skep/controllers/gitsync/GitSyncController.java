@@ -28,8 +28,8 @@ public final class GitSyncController implements Controller<Id, GitSyncController
   /** Tasks become stable without a commit, so a rollout is evaluated periodically. */
   private static final Duration PROGRESSING_INTERVAL = Duration.ofMillis(500);
 
-  /** A failed commit rarely recovers, so it is evaluated less often. */
-  private static final Duration FAILED_INTERVAL = Duration.ofSeconds(5);
+  /** The outcome of a failed or converged commit rarely changes, so it is evaluated less often. */
+  private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(5);
 
   /**
    * A source whose last applied commit has no final outcome.
@@ -58,7 +58,7 @@ public final class GitSyncController implements Controller<Id, GitSyncController
   }
 
   private static Optional<GitSync> openSync(GitSource source) {
-    return source.lastApplied().filter(sync -> sync.outcome().isOpen());
+    return source.lastApplied().filter(sync -> sync.outcome().isOpen() || sync.isWatched());
   }
 
   @Override
@@ -72,15 +72,31 @@ public final class GitSyncController implements Controller<Id, GitSyncController
   public Plan plan(View view, Instant now) {
     GitSource source = view.source();
     GitSync sync = view.sync();
+    ClusterHealth health = new ClusterHealth(view.state(), now);
     RolloutProgress progress =
-        RolloutProgress.of(new ClusterHealth(view.state(), now), source, sync);
+        sync.isWatched()
+            ? RolloutProgress.afterConvergence(health, source, sync)
+            : RolloutProgress.of(health, source, sync);
     RolloutOutcome outcome = progress.outcome();
-    if (outcome == sync.outcome() && progress.broken().isEmpty()) {
-      return Plan.requeueAt(now.plus(outcome.isFailure() ? FAILED_INTERVAL : PROGRESSING_INTERVAL));
+    if (sync.isWatched() && !outcome.isFailure()) {
+      return outcome == RolloutOutcome.PROGRESSING
+          ? Plan.requeueAt(now.plus(SETTLED_INTERVAL))
+          : Plan.of(
+              List.of(Precondition.unchanged(source)),
+              List.of(
+                  new Mutation.Put(source.updateSyncs(sync.revision(), GitSync::withoutServices))));
     }
+    if (outcome == sync.outcome() && progress.broken().isEmpty()) {
+      return Plan.requeueAt(
+          now.plus(outcome.isFailure() ? SETTLED_INTERVAL : PROGRESSING_INTERVAL));
+    }
+    boolean isSettled =
+        outcome == RolloutOutcome.CONVERGED
+            && RolloutProgress.afterConvergence(health, source, sync).outcome()
+                != RolloutOutcome.PROGRESSING;
     UnaryOperator<GitSync> update =
         old ->
-            record(old, progress)
+            record(old, progress, isSettled)
                 .withCauseFor(
                     source,
                     progress.cause().isEmpty() && outcome.isFailure()
@@ -94,9 +110,9 @@ public final class GitSyncController implements Controller<Id, GitSyncController
   }
 
   /** A broken service must become healthy again, like one that the commit changed. */
-  private static GitSync record(GitSync sync, RolloutProgress progress) {
+  private static GitSync record(GitSync sync, RolloutProgress progress, boolean isSettled) {
     GitSync recorded = sync.withOutcome(progress.outcome()).withMessage(progress.message());
-    if (progress.outcome() == RolloutOutcome.CONVERGED) {
+    if (isSettled) {
       return recorded.withoutServices();
     }
     return progress.broken().isEmpty() || sync.monitored().isEmpty()

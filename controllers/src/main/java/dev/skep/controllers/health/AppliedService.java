@@ -65,6 +65,16 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
         .orElse(RolloutProgress.DONE);
   }
 
+  /** Returns whether the next change of the tasks was a rollback after the update had completed. */
+  boolean hasFailedProbation() {
+    return service.changes().stream()
+        .filter(change -> change.revision() > applied.number() && change.replacesTasks())
+        .findFirst()
+        .map(change -> change.cause().rollback())
+        .filter(reason -> reason.has(ReasonCode.PROBATION_FAILED))
+        .isPresent();
+  }
+
   /** Returns whether a later change gave the service another task template or replica count. */
   boolean isOverridden() {
     return hasOtherTemplate() || hasOtherCount();

@@ -16,6 +16,7 @@ import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RestartRule;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -110,7 +111,8 @@ public final class RegressionCheck {
     return Collections.min(List.of(period, max));
   }
 
-  private static boolean shareNetwork(ServiceSpec one, ServiceSpec other) {
+  /** Returns whether the tasks of two specs are attached to a common network. */
+  public static boolean shareNetwork(ServiceSpec one, ServiceSpec other) {
     return one.task().networks().stream()
         .anyMatch(own ->
             other.task().networks().stream().anyMatch(it -> it.network().equals(own.network())));
@@ -166,9 +168,13 @@ public final class RegressionCheck {
     } else if (!undecided.isEmpty()) {
       return new RolloutProgress(PROGRESSING, describe(undecided.getFirst(), ": "));
     }
-    return overdue || !health.now().isBefore(settledAt.plus(period))
+    Instant end = settledAt.plus(period);
+    return overdue || !health.now().isBefore(end)
         ? RolloutProgress.DONE
-        : new RolloutProgress(PROGRESSING, "verifying that the other services remain healthy");
+        : new RolloutProgress(
+            PROGRESSING,
+            "verifying that the other services remain healthy until "
+                + end.truncatedTo(ChronoUnit.SECONDS));
   }
 
   private static String describe(AppliedService service, String separator) {

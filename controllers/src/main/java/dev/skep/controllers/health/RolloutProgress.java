@@ -19,6 +19,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.FloatingAddressView;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.rollback.Probations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -75,9 +76,10 @@ public record RolloutProgress(
     RolloutProgress progress = worst(health, sync.services(), recorded, _ -> overdue);
     if (progress.outcome == CONVERGED && !sync.monitored().isEmpty()) {
       Instant rolledOutAt = RegressionCheck.healthySince(find(health, sync.services()), sync.at());
+      List<AppliedService> monitored = find(health, sync.monitored());
       progress =
           new RegressionCheck(health, sync.at(), rolledOutAt, timeout)
-              .of(find(health, sync.monitored()), sync.monitor());
+              .of(monitored, awaitedPeriod(monitored));
     }
     if (progress.outcome == CONVERGED) {
       progress = ofAddresses(health, source, overdue);
@@ -88,6 +90,40 @@ public record RolloutProgress(
       return new RolloutProgress(CONVERGED, String.join("; ", health.warningsOf(changed)));
     }
     return progress.after(recorded, sync.message());
+  }
+
+  /** Nobody waits for the health checks of other services, which {@link #afterConvergence} does. */
+  private static Duration awaitedPeriod(List<AppliedService> monitored) {
+    return monitored.stream()
+        .map(it -> RegressionCheck.monitorPeriod(it.applied().spec(), List.of()))
+        .max(Comparator.naturalOrder())
+        .orElse(Duration.ZERO);
+  }
+
+  /**
+   * Evaluates a sync that has converged. It still fails if one of its releases is rolled back, or
+   * if the health check of another service shows that it has broken.
+   *
+   * @return {@code PROGRESSING} for as long as that can happen
+   */
+  public static RolloutProgress afterConvergence(
+      ClusterHealth health, GitSource source, GitSync sync) {
+    List<AppliedService> changed = find(health, sync.services());
+    Instant rolledOutAt = RegressionCheck.healthySince(changed, sync.at());
+    RolloutProgress progress =
+        findRollback(health, sync.services())
+            .orElseGet(() ->
+                new RegressionCheck(health, sync.at(), rolledOutAt, source.spec().timeout())
+                    .of(find(health, sync.monitored()), sync.monitor()));
+    boolean onProbation =
+        changed.stream()
+            .map(AppliedService::service)
+            .anyMatch(it ->
+                Probations.end(health.state(), it, health.now()).isPresent()
+                    || (it.update() != null && it.update().awaitsRollback()));
+    return progress.outcome == CONVERGED && onProbation
+        ? new RolloutProgress(PROGRESSING, "")
+        : progress;
   }
 
   /** As in {@code skep apply}, the floating addresses of the source must serve clients. */
@@ -121,14 +157,19 @@ public record RolloutProgress(
    */
   public static Stack.RevisionStatus statusOf(ClusterHealth health, Stack.Revision latest) {
     Stack.RevisionStatus recorded = latest.status();
-    if (!isOpen(recorded, health.now())) {
+    Optional<RolloutProgress> rolledBack =
+        latest.hasConverged()
+            ? findRollback(health, revisionsOf(latest, _ -> true))
+            : Optional.empty();
+    if (rolledBack.isEmpty() && !isOpen(recorded, health.now())) {
       return recorded;
     }
     @Nullable Instant convergedAt = recorded.convergedAt();
     RolloutProgress progress =
-        latest.hasConverged() && convergedAt != null
-            ? duringProbation(health, revisionsOf(latest, _ -> true), convergedAt)
-            : duringRollout(health, latest).after(recorded.outcome(), recorded.message());
+        rolledBack.orElseGet(() ->
+            latest.hasConverged() && convergedAt != null
+                ? duringProbation(health, revisionsOf(latest, _ -> true), convergedAt)
+                : duringRollout(health, latest).after(recorded.outcome(), recorded.message()));
     if (progress.outcome == recorded.outcome()) {
       return recorded;
     } else if (progress.outcome != CONVERGED) {
@@ -139,6 +180,14 @@ public record RolloutProgress(
         CONVERGED,
         ignored.isEmpty() ? "" : "already degraded: " + ignored,
         convergedAt == null ? health.now() : convergedAt);
+  }
+
+  /** Returns the outcome if one of the revisions has failed its probation. */
+  private static Optional<RolloutProgress> findRollback(ClusterHealth health, List<Id> revisions) {
+    return find(health, revisions).stream()
+        .filter(AppliedService::hasFailedProbation)
+        .findFirst()
+        .map(service -> service.progress(false, _ -> false));
   }
 
   /** Returns the revisions of the matching services that count, in a deterministic order. */

@@ -139,7 +139,7 @@ final class ServiceHealth {
 
   private List<String> warnings() {
     return service
-        .updateWarning()
+        .updateWarning(spec)
         .map(it -> "service " + spec.name() + ": " + it.message())
         .stream()
         .toList();

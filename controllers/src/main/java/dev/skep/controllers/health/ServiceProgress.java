@@ -208,7 +208,7 @@ public final class ServiceProgress {
   private String warning() {
     Optional<String> unverified =
         service
-            .updateWarning()
+            .updateWarning(spec)
             .filter(_ -> outcome.state() == ChangeOutcome.State.CURRENT && outcome.replacesTasks())
             .map(Reason::message);
     Optional<String> remainingImage =
@@ -321,7 +321,8 @@ public final class ServiceProgress {
   /** Returns why the service has not converged. */
   private String message() {
     if (outcome.state() == ChangeOutcome.State.PAUSED
-        && failure(ReasonCode.ERROR_RATE_UNDECIDED).isEmpty()) {
+        && failure(ReasonCode.ERROR_RATE_UNDECIDED).isEmpty()
+        && failure(ReasonCode.ROLLBACK_ENDANGERS_DATA).isEmpty()) {
       return "%s (retry with 'skep service update %s')"
           .formatted(outcome.message(), service.meta().name());
     } else if (outcome.state() != ChangeOutcome.State.CURRENT) {

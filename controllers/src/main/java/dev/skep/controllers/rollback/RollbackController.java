@@ -12,7 +12,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Transaction.Precondition;
@@ -66,7 +65,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
         .flatMap(service -> failedUpdate(service).map(update -> view(state, service, update)));
   }
 
-  private static View view(ClusterState state, Service service, UpdateStatus update) {
+  static View view(ClusterState state, Service service, UpdateStatus update) {
     Optional<ServiceSpec> previous = PreviousSpec.of(state, service);
     Optional<RollbackSpec> target = previous.flatMap(spec -> RollbackSpec.of(state, spec));
     Optional<Reason> obstacle =
@@ -89,11 +88,12 @@ public final class RollbackController implements Controller<Id, RollbackControll
     if (CompletedRuns.isOneTime(state, service, previous)) {
       return Optional.of(ReasonCode.ROLLBACK_REJECTED.of("its one-time task would run again"));
     }
-    ServiceSpec current = state.spec(service.id()).orElseThrow();
-    if (!previous.image().equals(current.image())
-        && ImageConsent.overridesDefaults(state, service.id(), current)) {
-      return Optional.of(
-          ReasonCode.ROLLBACK_REJECTED.of("the new image may have changed the service's data"));
+    Optional<Reason> risk =
+        Optional.ofNullable(service.previousRevision())
+            .flatMap(state::serviceRevision)
+            .flatMap(target -> RollbackRisks.find(state, service, target));
+    if (risk.isPresent()) {
+      return risk;
     }
     if (!AbandonedVolumes.ofRollback(state, service, previous).isEmpty()) {
       return Optional.of(ReasonCode.ROLLBACK_ABANDONS_VOLUME.of());

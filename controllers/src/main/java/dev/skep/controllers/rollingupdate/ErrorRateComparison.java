@@ -36,7 +36,11 @@ final class ErrorRateComparison {
   /** The error rate above which a release fails even without a baseline. */
   private static final double OUTAGE_RATE = 0.5;
 
+  /** The requests of each group at which chance explains an outage less often than ALPHA. */
+  private static final long OUTAGE_REQUESTS = 5;
+
   private final double limit;
+  private final Responses reportedConcurrent;
   private final Responses reportedNew;
   private final Responses reportedOld;
 
@@ -63,6 +67,7 @@ final class ErrorRateComparison {
     shared.retainAll(allOld.brokenRequests().keySet());
     this.limit = limit;
     this.reportedNew = updated;
+    this.reportedConcurrent = concurrent;
     this.updated = discount(updated, shared, Long.MAX_VALUE);
     Responses byRequest = discount(updated, shared, 1);
     Responses byClient = discountClients(updated);
@@ -140,9 +145,21 @@ final class ErrorRateComparison {
 
   /** If the old tasks have too few requests and no errors, most new requests must clearly fail. */
   boolean isExceeded() {
-    return exceeds(independent, limit, ALPHA)
-        && (isWorse(independent, old, ALPHA)
-            || (old.errors() == 0 && exceeds(independent, OUTAGE_RATE, ALPHA)));
+    return isOutage()
+        || (exceeds(independent, limit, ALPHA)
+            && (isWorse(independent, old, ALPHA)
+                || (old.errors() == 0 && exceeds(independent, OUTAGE_RATE, ALPHA))));
+  }
+
+  /**
+   * Returns whether the new tasks have failed every request while the old ones have failed none.
+   * Both get the same requests, so it does not matter how many clients and URLs there are.
+   */
+  private boolean isOutage() {
+    return limit < 1
+        && Math.min(updated.requests(), reportedConcurrent.requests()) >= OUTAGE_REQUESTS
+        && updated.errors() == updated.requests()
+        && reportedConcurrent.errors() == 0;
   }
 
   private boolean isImproved() {

@@ -123,7 +123,9 @@ public final class ErrorRatePlanner {
             && pending * PENDING_RATIO > updated.requests();
     boolean due =
         isRequested(service)
-            && (complete || waited.compareTo(REPORT_TIMEOUT) >= 0)
+            && (complete
+                || (proxies.isEmpty() && spec.defaulted().errorRate())
+                || waited.compareTo(REPORT_TIMEOUT) >= 0)
             && (!mayHang || waited.compareTo(responseTimeout(state, service)) >= 0);
     long refused = counts.stream().mapToLong(Update::refused).sum();
     updated = withLostErrors(updated, refused, review);
@@ -195,6 +197,9 @@ public final class ErrorRatePlanner {
           .filter(_ -> review.answerTo(update).isEmpty() && isNew(result, review));
     } else if (!result.is(ReasonCode.ERROR_RATE_ELEVATED)) {
       return Optional.of(result);
+    } else if (spec.defaulted().errorRate()) {
+      // A check that nobody has asked for acts only on clear evidence.
+      return Optional.of(comparison.describe(ReasonCode.ERROR_RATE_UNKNOWN));
     }
     Instant end = Objects.requireNonNull(update.checkRequestedAt()).plus(extension(spec, update));
     if (!now.isBefore(end)) {

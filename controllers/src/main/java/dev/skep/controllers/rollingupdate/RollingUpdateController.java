@@ -22,6 +22,7 @@ import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.SlotChanges;
@@ -82,6 +83,10 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
       affected.addAll(RelatedServices.of(state, after));
     } else if (change instanceof Change.WaitReasonChanged(_, Id object, _)) {
       state.task(object).ifPresent(task -> affected.addAll(RelatedServices.of(state, task)));
+      state
+          .task(object)
+          .filter(task -> EffectivePolicy.givesWay(state, task))
+          .ifPresent(task -> affected.add(task.service()));
     }
     Dependents.affectedBy(change, state).forEach(service -> affected.add(service.id()));
     return affected;

@@ -126,8 +126,12 @@ record Rollout(
    *
    * @param lacksNode whether no node can take a new task, even after the outdated ones have stopped
    */
-  List<PlacedTask> supersededTasks(Predicate<Task> lacksNode) {
-    return slots.stream().flatMap(slot -> supersededTasks(slot, lacksNode)).toList();
+  List<PlacedTask> supersededTasks(ClusterState state, Predicate<Task> lacksNode, Instant now) {
+    Overlap overlap = Overlap.of(state, this);
+    return slots.stream()
+        .filter(slot -> !overlap.holds(slot, now))
+        .flatMap(slot -> supersededTasks(state, slot, lacksNode))
+        .toList();
   }
 
   /** Returns whether any slot has both an old and a new desired task. */
@@ -135,7 +139,8 @@ record Rollout(
     return slots.stream().anyMatch(slot -> slot.desiredTasks().size() > 1);
   }
 
-  private Stream<PlacedTask> supersededTasks(Slot slot, Predicate<Task> lacksNode) {
+  private Stream<PlacedTask> supersededTasks(
+      ClusterState state, Slot slot, Predicate<Task> lacksNode) {
     List<PlacedTask> desiredTasks = slot.desiredTasks();
     if (desiredTasks.size() < 2 || slot.isMoving()) {
       return Stream.empty();
@@ -151,7 +156,8 @@ record Rollout(
         attempts().equivalentRevisions().contains(desiredTasks.getFirst().task().revision());
     boolean stopsFirst =
         isCurrent
-            && policy.order() == Order.STOP_FIRST
+            && (policy.order() == Order.STOP_FIRST
+                || (!isEviction && EffectivePolicy.givesWay(state, newest.task())))
             && (isEviction || !lacksNode.test(newest.task()));
     // Keep the old task while the new one is being restarted, because the replacement relies on it.
     boolean stopAllOlder = !slot.isRestarting() && (slot.isRunning() || stopsFirst);
@@ -228,9 +234,19 @@ record Rollout(
 
   /** Returns the delay between replacements, which is zero if only the old tasks fail requests. */
   Duration delay() {
-    return service.service().reviewOrEmpty().result(ReasonCode.ERROR_RATE_IMPROVED).isPresent()
-        ? Duration.ZERO
-        : policy.delay();
+    return replacesFailingTasks() ? Duration.ZERO : policy.delay();
+  }
+
+  boolean replacesFailingTasks() {
+    return service.service().reviewOrEmpty().result(ReasonCode.ERROR_RATE_IMPROVED).isPresent();
+  }
+
+  /** Returns when the first task of the update began to run, or empty if none has. */
+  Optional<Instant> firstStart() {
+    return slots.stream()
+        .flatMap(slot -> firstUpdatedTask(slot).stream())
+        .flatMap(task -> Stream.ofNullable(task.status().runningSince()))
+        .min(Comparator.naturalOrder());
   }
 
   private boolean isSettled(Task task, Instant now) {

@@ -17,6 +17,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.rollback.Probations;
 import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
@@ -46,6 +47,9 @@ final class UpdateSteps {
    * watching the nodes and the tasks of all other services.
    */
   static final Duration PLACEMENT_RECHECK_INTERVAL = Duration.ofSeconds(2);
+
+  /** Interval at which an old task is checked while its replacement has not opened a port. */
+  private static final Duration PORT_RECHECK_INTERVAL = Duration.ofMillis(500);
 
   private final ClusterState state;
   private final ServiceSlots view;
@@ -248,11 +252,13 @@ final class UpdateSteps {
 
   /**
    * Returns the reason why no node can satisfy the new spec, if the policy treats this as a
-   * failure. Only the rollback action does. With the other actions, the update waits for a suitable
-   * node.
+   * failure. Only an explicit rollback action does. Otherwise, the update waits for a suitable
+   * node, because a user has had to force it.
    */
   private Optional<Reason> whyUnsatisfiable(Rollout rollout) {
-    if (rollout.policy().onFailure() != FailureAction.ROLLBACK || rollout.status().isRollback()) {
+    if (rollout.policy().onFailure() != FailureAction.ROLLBACK
+        || view.spec().defaulted().failureAction()
+        || rollout.status().isRollback()) {
       return Optional.empty();
     }
     List<Task> unassigned = rollout.unassignedTasks().toList();
@@ -305,10 +311,15 @@ final class UpdateSteps {
   }
 
   private void shutDownSuperseded(Rollout rollout) {
-    for (PlacedTask placed : rollout.supersededTasks(this::awaitsNode)) {
+    for (PlacedTask placed : rollout.supersededTasks(state, this::awaitsNode, now)) {
       if (budget.tryStop(List.of(placed))) {
         shutDown(List.of(placed));
       }
+    }
+    Overlap overlap = Overlap.of(state, rollout);
+    if (rollout.slots().stream().anyMatch(slot -> overlap.holds(slot, now))) {
+      requeueNoLaterThan(
+          overlap.provenAt().filter(now::isBefore).orElse(now.plus(PORT_RECHECK_INTERVAL)));
     }
   }
 
@@ -333,8 +344,14 @@ final class UpdateSteps {
    */
   private Optional<Reason> updateNextBatch(Rollout rollout) {
     List<Slot> outdated = rollout.outdated();
+    Overlap overlap = Overlap.of(state, rollout);
     List<Slot> inProgress =
-        rollout.inProgress(now).stream().filter(slot -> !budget.isAbsent(state, slot)).toList();
+        Stream.concat(
+                rollout.inProgress(now).stream(),
+                rollout.slots().stream().filter(slot -> overlap.holds(slot, now)))
+            .distinct()
+            .filter(slot -> !budget.isAbsent(state, slot))
+            .toList();
     int parallelism = rollout.policy().parallelism();
     int free = parallelism == 0 ? MAX_SLOTS_PER_PLAN : Math.max(0, parallelism - inProgress.size());
     boolean outage = budget.isOutage();
@@ -481,13 +498,13 @@ final class UpdateSteps {
     if (status.isWatched()) {
       service
           .withUpdate(done)
-          .updateWarning()
+          .updateWarning(view.spec())
           .ifPresent(it -> changes.event(EventReason.UPDATE_UNVERIFIED, it));
     }
     if (BudgetOverride.covers(service)) {
       changes.add(new Mutation.Put(service.withMeta(BudgetOverride.revoke(service.meta()))));
     }
-    return done;
+    return done.withProbation(Probations.begin(state, service, done));
   }
 
   /**

@@ -20,6 +20,7 @@ import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.network.AllocationController;
 import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
 import dev.skep.controllers.nodeavailability.OrphanedTaskController;
+import dev.skep.controllers.rollback.ProbationController;
 import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import dev.skep.controllers.service.GlobalServiceController;
@@ -62,6 +63,7 @@ public final class StandardControllers {
         new TriggeredJobController(),
         new RollingUpdateController(),
         new RollbackController(),
+        new ProbationController(),
         new StackRevisionController(),
         new StackExpiryController(),
         new GitSyncController(),

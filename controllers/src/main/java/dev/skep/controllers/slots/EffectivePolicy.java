@@ -1,6 +1,7 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
@@ -30,7 +31,7 @@ public final class EffectivePolicy {
     UpdatePolicy policy = of(spec, status, state.tasksOfService(service));
     return policy.order() == Order.START_FIRST
             && !HostPathPins.keptPaths(state, service, spec).isEmpty()
-        ? stoppingFirst(policy)
+        ? policy.withOrder(Order.STOP_FIRST)
         : policy;
   }
 
@@ -44,17 +45,22 @@ public final class EffectivePolicy {
     return policy.order() == Order.START_FIRST
             && (VolumeUse.hasExclusiveVolumes(spec)
                 || !TaskData.ofTasks(spec, tasks).kept(Storage.ANONYMOUS_VOLUME).isEmpty())
-        ? stoppingFirst(policy)
+        ? policy.withOrder(Order.STOP_FIRST)
         : policy;
   }
 
-  private static UpdatePolicy stoppingFirst(UpdatePolicy policy) {
-    return new UpdatePolicy(
-        policy.parallelism(),
-        policy.delay(),
-        policy.onFailure(),
-        policy.monitor(),
-        policy.maxFailureRatio(),
-        Order.STOP_FIRST);
+  /**
+   * Returns whether a {@code start-first} order gives way, because skep has chosen it and no node
+   * has room for the replacement while its predecessor runs.
+   */
+  public static boolean givesWay(ClusterState state, Task replacement) {
+    return replacement.node() == null
+        && state
+            .waitReason(replacement.id())
+            .filter(it -> replacement.isNew() || it.is(ReasonCode.NO_SUITABLE_NODE))
+            .filter(it -> !it.has(ReasonCode.NODE_CONNECTING))
+            .flatMap(_ -> state.spec(replacement.service()))
+            .filter(spec -> spec.defaulted().updateOrder())
+            .isPresent();
   }
 }

@@ -174,7 +174,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    */
   public boolean canFinish() {
     boolean waits =
-        canOverlap()
+        (canOverlap() && !slot.orderGivesWay())
             || (reason.needsReplacement()
                 && slot.newestDesired().filter(it -> it.task().node() == null).isPresent());
     return !waits || (slot.slot().isRunning() && !slot.slot().isRestarting());

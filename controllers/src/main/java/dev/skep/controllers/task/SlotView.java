@@ -46,6 +46,7 @@ import java.util.function.BiFunction;
  * @param fence the singleton fence, if the waiting task or the next task is a singleton
  * @param startsFirst whether the current update order lets the next task run alongside the one that
  *     it replaces
+ * @param orderGivesWay whether the newest desired task has no room next to its predecessor
  * @param waitReason the stored wait reason of the newest desired task; empty if there is none
  * @param volumeWait why the newest desired task waits for the node of its volume, if it does
  * @param preStopTimeout the longest time for which hooks delay a stop that is in progress
@@ -63,6 +64,7 @@ public record SlotView(
     RolloutAttempts attempts,
     SingletonFence fence,
     boolean startsFirst,
+    boolean orderGivesWay,
     Optional<Reason> waitReason,
     Optional<Reason> volumeWait,
     Duration preStopTimeout,
@@ -158,6 +160,7 @@ public record SlotView(
                         .order()
                     == Order.START_FIRST)
             .isPresent(),
+        newestDesired.filter(it -> EffectivePolicy.givesWay(state, it.task())).isPresent(),
         newestDesired.flatMap(placed -> state.waitReason(placed.task().id())),
         newestDesired.filter(PlacedTask::waitsForVolumeNode).map(placed -> nodeDown(state, placed)),
         slot.tasks().stream()

@@ -10,6 +10,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
@@ -150,6 +151,16 @@ public final class StackConverter {
             .withTask(task.withContainer(withFilledVolumes(container)))
             .withDependencies(dependencies(definition));
     Fields extension = definition.within("x-skep");
+    if (dialect.followsDockerCompose() && !spec.isJob()) {
+      Fields update = definition.within("deploy").within("update_config");
+      spec =
+          spec.withReleaseDefaults(
+              new ReleaseDefaults(
+                  update.text("order").isEmpty(),
+                  definition.within("deploy").within("rollback_config").text("order").isEmpty(),
+                  update.text("failure_action").isEmpty(),
+                  extension.inner("rollout").isEmpty()));
+    }
     return dialect.appliesAllKeys()
         ? spec.withTask(spec.task().withIsolation(new IsolationConverter(extension).convert()))
             .withJob(new JobConverter(definition).convert())

@@ -2,6 +2,7 @@ package dev.skep.manifests.flags;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -13,6 +14,7 @@ import dev.skep.manifests.values.InvalidValueException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the flags of {@code service create} or {@code service update} to a service spec. The
@@ -60,7 +62,8 @@ public final class ServiceChange {
             UpdatePolicy.defaults(),
             Endpoint.none(),
             List.of());
-    return VolumeSharing.request(change.applyTo(empty));
+    return VolumeSharing.request(
+        change.applyTo(empty.withReleaseDefaults(empty.isJob() ? null : ReleaseDefaults.ALL)));
   }
 
   /**
@@ -104,7 +107,17 @@ public final class ServiceChange {
         .withTask(new TaskFlags(values).applyTo(spec.task()))
         .withUpdate(policy("update", spec.update()))
         .withRollback(policy("rollback", spec.rollback()))
+        .withReleaseDefaults(stillUnset(spec.releaseDefaults()))
         .withEndpoint(endpoint(spec.endpoint()));
+  }
+
+  private @Nullable ReleaseDefaults stillUnset(@Nullable ReleaseDefaults unset) {
+    return unset == null
+        ? null
+        : unset
+            .withUpdateOrder(unset.updateOrder() && !values.has("update-order"))
+            .withRollbackOrder(unset.rollbackOrder() && !values.has("rollback-order"))
+            .withFailureAction(unset.failureAction() && !values.has("update-failure-action"));
   }
 
   private void requireSupported() throws InvalidFlagException {

@@ -3,11 +3,11 @@ package dev.skep.server.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.InProcessCli;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.Id;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -157,7 +157,9 @@ final class CliFixture implements AutoCloseable {
             Thread::sleep,
             _ -> () -> {});
     return new CliResult(
-        RootCommand.run(terminal, InProcessCli.detached(arguments)), out.toString(UTF_8), err.toString(UTF_8));
+        RootCommand.run(terminal, InProcessCli.detached(arguments)),
+        out.toString(UTF_8),
+        err.toString(UTF_8));
   }
 
   /** Runs a command, asserts that it succeeds, and returns its standard output. */

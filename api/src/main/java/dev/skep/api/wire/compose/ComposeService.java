@@ -49,6 +49,7 @@ public final class ComposeService {
           "name",
           "swarmSyntax",
           "sharesVolumes",
+          "releaseDefaults",
           "task.forceUpdate",
           "task.container.localBuild",
           "task.container.secrets.object",

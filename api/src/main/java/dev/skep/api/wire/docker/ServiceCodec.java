@@ -106,6 +106,11 @@ public final class ServiceCodec {
     if (isFromFile(tree) && read.replicas().isPresent()) {
       read = read.keepAutoscaledReplicas(current);
     }
+    if (!isFromFile(tree) && current.releaseDefaults() != null) {
+      read = read.withReleaseDefaults(current.defaulted().afterChange(current, read));
+    } else if (current.defaulted().errorRate()) {
+      read = read.withRollout(null);
+    }
     ContainerSpec updated = read.task().container().withLocalBuild(task.container().localBuild());
     return read.withTask(read.task().withContainer(updated))
         .withPorts(PortOptions.restore(read.endpoint().ports(), current.endpoint().ports()));
@@ -164,7 +169,8 @@ public final class ServiceCodec {
         value.disruption(),
         value.stackDependencies(),
         value.imageUpdate(),
-        value.sharesVolumes());
+        value.sharesVolumes(),
+        value.releaseDefaults());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

@@ -102,6 +102,8 @@ public record ServiceView(
    * @param stackDependencies the items of its stack's {@code x-skep.depends_on}
    * @param startsFirst whether a task's replacement starts before it stops. That needs the update
    *     order {@code start-first}, and no data of which a task must be the only writer.
+   * @param releases describes what protects the service's releases, or is null if the service
+   *     follows Swarm's rules
    */
   public record Detail(
       ServiceView service,
@@ -111,7 +113,8 @@ public record ServiceView(
       @Nullable Budget budget,
       @Nullable String imageUpdates,
       List<String> stackDependencies,
-      boolean startsFirst) {
+      boolean startsFirst,
+      @Nullable String releases) {
     public Detail {
       stackDependencies = Immutable.list(stackDependencies);
       addresses = Immutable.list(addresses);

@@ -1,11 +1,11 @@
 package dev.skep.cli.command.backup;
 
-import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.JobView.RunView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;

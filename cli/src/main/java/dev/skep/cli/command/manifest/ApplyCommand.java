@@ -1,6 +1,5 @@
 package dev.skep.cli.command.manifest;
 
-import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.model.StackExpiry;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
@@ -13,6 +12,7 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.IgnoreBudgetOption;

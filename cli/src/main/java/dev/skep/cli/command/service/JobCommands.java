@@ -1,12 +1,12 @@
 package dev.skep.cli.command.service;
 
-import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.JobView.RunView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.ListCommand;

@@ -1,11 +1,11 @@
 package dev.skep.cli.command.stack;
 
-import dev.skep.cli.command.base.DetachOption;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.AbandonVolumeOption;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DetachOption;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.manifest.ChangeFormatter;

@@ -9,7 +9,6 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Token;
@@ -217,17 +216,7 @@ final class ChecklistWarnings {
                 WarningReason.SINGLE_REPLICA,
                 scalable,
                 spec -> spec.replicas().orElse(0) == 1,
-                "one failed task interrupts %s; run at least 2 replicas"),
-            services(
-                WarningReason.STOP_FIRST_UPDATE,
-                scalable,
-                spec -> spec.update().order() != UpdatePolicy.Order.START_FIRST,
-                "updates of %s stop tasks before they are replaced; set 'update_config.order: start-first'"),
-            services(
-                WarningReason.NO_AUTOMATIC_ROLLBACK,
-                exposed,
-                spec -> spec.update().onFailure() != UpdatePolicy.FailureAction.ROLLBACK,
-                "failed updates of %s are not undone; set 'update_config.failure_action: rollback'"))
+                "one failed task interrupts %s; run at least 2 replicas"))
         .flatMap(warnings -> warnings);
   }
 

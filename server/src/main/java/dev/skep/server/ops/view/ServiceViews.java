@@ -15,6 +15,7 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.state.TaskData;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.docker.ServiceCodec;
@@ -29,8 +30,12 @@ import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.ServiceProgress;
 import dev.skep.controllers.health.ServiceWaitReason;
 import dev.skep.controllers.health.TaskCounts;
+import dev.skep.controllers.rollback.Probations;
 import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.EffectivePolicy;
+import java.math.BigDecimal;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -84,9 +89,36 @@ public final class ServiceViews {
         DisruptionBudget.of(state, service.id()).map(it -> budget(state, service, it)).orElse(null),
         imageUpdates(health, service),
         revision(state, service).spec().stackDependencies(),
-        EffectivePolicy.of(state, service.id(), revision(state, service).spec(), service.update())
-                .order()
-            == ServiceSpec.UpdatePolicy.Order.START_FIRST);
+        startsFirst(state, service),
+        releases(health, service));
+  }
+
+  private static boolean startsFirst(ClusterState state, Service service) {
+    ServiceSpec spec = revision(state, service).spec();
+    return EffectivePolicy.of(state, service.id(), spec, service.update()).order()
+        == ServiceSpec.UpdatePolicy.Order.START_FIRST;
+  }
+
+  private static @Nullable String releases(ClusterHealth health, Service service) {
+    ClusterState state = health.state();
+    ServiceSpec spec = revision(state, service).spec();
+    if (spec.releaseDefaults() == null) {
+      return null;
+    }
+    boolean hasData = TaskData.of(state, service.id(), spec).isKept();
+    List<String> parts = new ArrayList<>();
+    parts.add(startsFirst(state, service) ? "start-first" : "stop-first");
+    if (hasData && spec.defaulted().failureAction()) {
+      parts.add("no automatic rollback after a new image has run on the data");
+    }
+    if (spec.rollout() != null) {
+      BigDecimal percent = BigDecimal.valueOf(spec.rollout().maxErrorRate()).movePointRight(2);
+      parts.add("error rate of at most " + percent.stripTrailingZeros().toPlainString() + "%");
+    }
+    Probations.end(state, service, health.now())
+        .map(end -> "on probation until " + end.truncatedTo(ChronoUnit.SECONDS))
+        .ifPresent(parts::add);
+    return String.join("; ", parts);
   }
 
   private static @Nullable String imageUpdates(ClusterHealth health, Service service) {

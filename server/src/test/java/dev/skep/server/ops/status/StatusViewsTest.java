@@ -389,8 +389,7 @@ class StatusViewsTest {
     assertThat(status(true, NodeChecks.NONE).warnings())
         .allMatch(it -> it.message().contains("services s0, s1, s2 and 2 more"))
         .extracting(StatusView.Warning::reason)
-        .containsExactly(
-            "NoHealthCheck", "SingleReplica", "StopFirstUpdate", "NoAutomaticRollback");
+        .containsExactly("NoHealthCheck", "SingleReplica");
   }
 
   @Test
@@ -402,9 +401,7 @@ class StatusViewsTest {
         Samples.create(
             spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts)))));
 
-    assertThat(status(true, NodeChecks.NONE).warnings())
-        .extracting(StatusView.Warning::reason)
-        .containsExactly("NoAutomaticRollback");
+    assertThat(warnings()).isEmpty();
   }
 
   @Test
@@ -416,7 +413,7 @@ class StatusViewsTest {
         Samples.create(
             spec.withTask(
                 spec.task().withContainer(spec.task().container().withMounts(List.of(mount))))));
-    assertThat(warnings()).singleElement().asString().startsWith("NoAutomaticRollback");
+    assertThat(warnings()).isEmpty();
   }
 
   @Test

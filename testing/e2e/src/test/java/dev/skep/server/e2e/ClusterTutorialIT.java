@@ -56,7 +56,7 @@ class ClusterTutorialIT {
       // minimal.
       assertThat(hosts.ann("skep status").text())
           .doesNotContainPattern(
-              "Warning \\((?!NoAlertDestination|NoFloatingAddress|NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
+              "Warning \\((?!NoAlertDestination|NoFloatingAddress|NoHealthCheck|SingleReplica)");
       run(hosts, "runbooks/disk-full.md", "");
       investigateCrash(hosts);
       removeAccess(hosts, "carol", "runbooks/administrator-leaves.md", "LEAVER=carol " + LOGINS);

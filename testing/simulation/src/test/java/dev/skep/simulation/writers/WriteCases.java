@@ -165,6 +165,13 @@ final class WriteCases {
   }
 
   private static String updateCondition(Mutation.ReportUpdate report, ClusterState state) {
+    if (state
+        .service(report.service())
+        .map(Service::update)
+        .filter(it -> it.probation() != null && it.startedAt().equals(report.update().startedAt()))
+        .isPresent()) {
+      return "on probation";
+    }
     return state
             .service(report.service())
             .map(Service::update)
