@@ -32,7 +32,6 @@ services:
       retries: 15             # tolerate database downtime during an update
     deploy:
       replicas: 2
-      update_config: {order: start-first, failure_action: rollback}
 
   db:
     image: ${MARIADB_IMAGE:-mariadb:11}

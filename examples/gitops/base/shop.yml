@@ -37,8 +37,6 @@ services:
       interval: 5s
     depends_on:
       migrate: {condition: service_completed_successfully}
-    deploy:
-      update_config: {order: start-first, failure_action: rollback}
 
 volumes:
   data:

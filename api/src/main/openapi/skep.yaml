@@ -7756,6 +7756,10 @@ components:
           type: boolean
           description: Whether a task's replacement starts before it stops. That needs the update order
             `start-first`, and no data of which a task must be the only writer.
+        releases:
+          type: [string, 'null']
+          description: Describes what protects the service's releases, or is null if the service follows
+            Swarm's rules.
     ServiceViewOutcome:
       description: The outcome of a change to a service's spec. It remains available after later changes.
       type: object

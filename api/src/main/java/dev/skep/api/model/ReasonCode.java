@@ -757,6 +757,10 @@ public enum ReasonCode {
       "A dependency has an update that can still fail.",
       "service",
       "service {service} to finish its update[; {causes}]"),
+  DEPENDENCY_RETURNING(
+      "A task has been moved or interrupted together with a dependency, which starts first.",
+      "service, until",
+      "waiting for service {service} to start again, at most until {until}"),
   DEPENDENCY_NOT_STARTED(
       "The tasks of a dependency have not started.",
       "service, met, required",
@@ -828,7 +832,7 @@ public enum ReasonCode {
       "back-off until {until} because the engine rejected the service's configuration: "
           + "{error}"),
   PREDECESSOR_STOPPING(
-      "The previous task still holds resources or host ports on the best node, or has not reported yet whether its image has volumes. The wait ends after a minute.",
+      "The previous task still holds resources or host ports on the best node, or has not reported yet whether its image has volumes, and the wait ends after a minute. Or it takes more than a minute to stop.",
       "node",
       "waiting for the previous task to stop on node {node}"),
   QUOTA_IN_USE(

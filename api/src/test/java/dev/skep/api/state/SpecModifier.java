@@ -6,6 +6,7 @@ import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Durability;
 import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -134,6 +135,11 @@ public interface SpecModifier {
   }
 
   /** Makes updates stop the old task first, which is the default. */
+  /** Leaves the order and the failure action to skep, as a Compose file without them does. */
+  static SpecModifier releaseDefaults() {
+    return spec -> spec.withReleaseDefaults(ReleaseDefaults.ALL.withErrorRate(false));
+  }
+
   static SpecModifier stopFirst() {
     return order(UpdatePolicy.Order.STOP_FIRST);
   }

@@ -651,7 +651,7 @@ class RootCommandTest {
   void applySendsParseOptionsWithFiles() throws IOException {
     Files.writeString(tempDir.resolve("f.yml"), "name: shop\nservices: {a: {image: x}}\n");
     daemon.json("POST /stacks/shop", 200, "{\"stack\":\"shop\"}");
-    assertThat(skep("apply", "-f", "f.yml", "--profile", "p")).isZero();
+    assertThat(skep("apply", "-d", "-f", "f.yml", "--profile", "p")).isZero();
     assertThat(daemon.requests())
         .singleElement()
         .asString()
@@ -672,7 +672,7 @@ class RootCommandTest {
     assertThat(skep("apply", "-f", "f.yml", "-s", "s", "--warnings-as-errors")).isEqualTo(1);
     assertThat(err()).startsWith("f.yml:1:26: warning: no effect\n");
     assertThat(daemon.requests()).singleElement().asString().contains("\"dryRun\":true");
-    assertThat(skep("apply", "-f", "f.yml", "-s", "s")).isZero();
+    assertThat(skep("apply", "-d", "-f", "f.yml", "-s", "s")).isZero();
     assertThat(daemon.requests()).last().asString().contains("\"dryRun\":false");
   }
 

@@ -25,6 +25,7 @@ import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.CommandStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupStep.Source;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.BudgetClaim;
@@ -300,8 +301,7 @@ public final class BackupPlanner {
                 stop(
                     node,
                     group,
-                    limit.plus(
-                        VolumeDisruption.maxHookTime(state, conflictingTasks(node, group))))))
+                    limit.plus(StopTime.allowed(state, conflictingTasks(node, group))))))
         .orElseGet(() -> save(node, group, Optional.empty()));
   }
 

@@ -19,7 +19,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.FloatingAddressView;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.controllers.rollback.Probations;
+import dev.skep.controllers.slots.Probations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

@@ -17,6 +17,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.Probations;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import java.time.Duration;

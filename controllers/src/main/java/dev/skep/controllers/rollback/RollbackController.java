@@ -20,6 +20,7 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.CompletedRuns;
+import dev.skep.controllers.slots.RollbackRisks;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

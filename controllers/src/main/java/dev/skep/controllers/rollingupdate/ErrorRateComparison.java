@@ -15,6 +15,9 @@ import java.util.Set;
  * #ALPHA}. See docs/internals/services.md#error-rates.
  */
 final class ErrorRateComparison {
+  /** The broken request that stands for the refused connections of tasks that are starting. */
+  static final String STARTING = "starting";
+
   /** The probability that a release fails although its error rate is that of its predecessor. */
   private static final double ALPHA = 0.001;
 
@@ -157,6 +160,7 @@ final class ErrorRateComparison {
    */
   private boolean isOutage() {
     return limit < 1
+        && !reportedNew.brokenRequests().containsKey(STARTING)
         && Math.min(updated.requests(), reportedConcurrent.requests()) >= OUTAGE_REQUESTS
         && updated.errors() == updated.requests()
         && reportedConcurrent.errors() == 0;

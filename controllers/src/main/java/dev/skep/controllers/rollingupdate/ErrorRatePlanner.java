@@ -133,7 +133,10 @@ public final class ErrorRatePlanner {
       // Retries hide a canary that accepts no connection. They do not count earlier, because a
       // task without a health check also refuses connections while it starts.
       updated =
-          new Responses(refused, refused, Map.of("starting", Math.min(refused, STARTUP_REFUSALS)));
+          new Responses(
+              refused,
+              refused,
+              Map.of(ErrorRateComparison.STARTING, Math.min(refused, STARTUP_REFUSALS)));
     }
     ErrorRateComparison comparison =
         new ErrorRateComparison(

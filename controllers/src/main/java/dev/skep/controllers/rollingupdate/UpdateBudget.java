@@ -53,11 +53,10 @@ final class UpdateBudget {
     }
   }
 
-  /** The default budget keeps Swarm's pace, in which monitoring does not delay the next slot. */
   private Optional<Instant> monitoredUntil(ClusterState state, BudgetMember member) {
     ServiceSpec spec = state.spec(member.service().id()).orElseThrow();
     @Nullable UpdateStatus update = member.service().update();
-    if (spec.disruption() == null || update == null || !update.isInProgress()) {
+    if (update == null || !update.isInProgress()) {
       return Optional.empty();
     }
     UpdatePolicy policy = spec.policyFor(update);

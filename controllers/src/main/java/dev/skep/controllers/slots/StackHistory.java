@@ -107,7 +107,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
 
   /**
    * Returns whether a rollback has left a service with another task template than the latest apply
-   * of its stack requested. The files of a service that follows its tag request no specific digest.
+   * of its stack requested. An update of a followed tag counts as an apply.
    */
   public static boolean isRolledBackFromFiles(ClusterState state, Service service) {
     ServiceSpec restored = state.spec(service.id()).orElseThrow();
@@ -119,10 +119,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
         .flatMap(Stack::current)
         .map(latest -> latest.services().get(restored.name()))
         .flatMap(state::serviceRevision)
-        .map(requested ->
-            requested.spec().followsTag() || ServiceRevision.Cause.isImageUpdate(requested.cause())
-                ? requested.spec().withImageDigest(restored.image().digest())
-                : requested.spec())
+        .map(ServiceRevision::spec)
         .map(requested -> !requested.withForceUpdateOf(restored).hasSameTaskConfig(restored))
         // A stack that the Docker API has deployed has no revisions.
         .orElse(service.lastRolloutCause().filter(ServiceRevision.Cause::failure).isPresent());

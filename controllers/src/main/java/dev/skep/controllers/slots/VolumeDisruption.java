@@ -2,7 +2,6 @@ package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.BudgetOverride;
-import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
@@ -11,13 +10,10 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.Relocation;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** Determines which tasks an operation on volumes interrupts, and when it may do so. */
 public final class VolumeDisruption {
@@ -64,15 +60,6 @@ public final class VolumeDisruption {
     return claim
         .tryStop(tasks)
         .map(ReasonCode.MOVE_AWAITS_BUDGET.of(first.name(), target)::causedBy);
-  }
-
-  /** Returns the longest time by which {@code pre_stop} hooks can delay the stop of some tasks. */
-  public static Duration maxHookTime(ClusterState state, Stream<Task> tasks) {
-    return tasks
-        .flatMap(task -> state.serviceRevision(task.revision()).stream())
-        .map(revision -> LifecycleHook.totalTimeout(revision.spec().task().container().preStop()))
-        .max(Comparator.naturalOrder())
-        .orElse(Duration.ZERO);
   }
 
   /** Returns why a move may not stop its tasks now, or empty if it may or has already done so. */

@@ -10,6 +10,7 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
@@ -32,7 +33,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    * Maximum time that a replacement which is still starting delays the service's other {@code
    * stop-first} evictions.
    */
-  public static final Duration REPLACEMENT_TIMEOUT = RestartController.OLD_TASK_TIMEOUT;
+  public static final Duration REPLACEMENT_TIMEOUT = StopTime.MIN_WAIT;
 
   /**
    * Maximum number of concurrent evictions per service, even if its update policy allows more, so
@@ -128,6 +129,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
   private List<Mutation> startReplacementFirst() {
     boolean mustWait =
         !slot.gate().isOpen()
+            || !slot.awaitedDependencies().isEmpty()
             || slot.tasks().stream()
                 .anyMatch(placed -> placed.mayBeRunning() && !placed.equals(evicted));
     Task next = createReplacement(mustWait ? TaskState.READY : slot.spec().targetState());

@@ -20,11 +20,14 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.WaitReason;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.slots.StartOrder;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -42,11 +45,8 @@ import org.jspecify.annotations.Nullable;
  * replacements to start when they are due.
  */
 public final class RestartController implements Controller<SlotId, SlotView> {
-  /**
-   * Maximum time that a replacement waits for the previous task to stop. The value is the same as
-   * in Swarm.
-   */
-  public static final Duration OLD_TASK_TIMEOUT = Duration.ofMinutes(1);
+  /** How often a task that waits for a dependency checks whether that is still on its way. */
+  private static final Duration DEPENDENCY_RECHECK_INTERVAL = Duration.ofSeconds(2);
 
   static final String EVENT_SOURCE = "task";
 
@@ -353,6 +353,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return slotIsFree
         && view.fence().holders().isEmpty()
         && view.next().gate().isOpen()
+        && view.awaitedDependencies().isEmpty()
         && (!delayApplies(view, old) || delay.isZero());
   }
 
@@ -394,26 +395,60 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       return waitForLease(view, task, holder.get());
     }
     Instant delayEnd = delayEnd(view, waiting);
-    boolean slotIsFree =
-        predecessors(view, waiting).stream().noneMatch(candidate -> blocks(view, candidate));
-    Duration timeout = OLD_TASK_TIMEOUT.plus(view.preStopTimeout());
-    Instant earliest =
-        slotIsFree ? delayEnd : latest(delayEnd, task.meta().createdAt().plus(timeout));
-    if (now.isBefore(earliest)) {
+    if (now.isBefore(delayEnd)) {
       // A delay applies only if the previous task has the same task template.
-      Optional<Reason> reason =
-          now.isBefore(delayEnd)
-              ? view.backoffReason(earlierAttempts(view, waiting).getLast().task(), earliest)
-              : Optional.empty();
-      return withWaitReason(view, task, reason, Plan.requeueAt(earliest));
+      Task last = earlierAttempts(view, waiting).getLast().task();
+      return withWaitReason(
+          view, task, view.backoffReason(last, delayEnd), Plan.requeueAt(delayEnd));
     }
-    String message = startMessage(slotIsFree, timeout, delayEnd.isAfter(task.meta().createdAt()));
+    Optional<PlacedTask> stopping =
+        predecessors(view, waiting).stream().filter(it -> blocks(view, it)).findFirst();
+    Optional<Instant> timeout = view.stopTimeout().map(task.meta().createdAt()::plus);
+    if (stopping.isPresent() && timeout.filter(it -> !now.isBefore(it)).isEmpty()) {
+      return awaitPredecessor(view, task, stopping.get(), timeout, now);
+    }
+    Optional<StartOrder.Wait> dependency =
+        view.awaitedDependencies().stream()
+            .filter(it -> now.isBefore(it.until()) && followsRelocation(view, waiting))
+            .findFirst();
+    if (dependency.isPresent()) {
+      return withWaitReason(
+          view,
+          task,
+          Optional.of(dependency.get().reason()),
+          Plan.requeueAt(now.plus(DEPENDENCY_RECHECK_INTERVAL)));
+    }
+    String message =
+        startMessage(
+            view.stopTimeout().filter(_ -> stopping.isPresent()),
+            delayEnd.isAfter(task.meta().createdAt()));
     Plan startPlan =
         Plan.of(
             List.of(
                 new Mutation.SetDesiredState(task.id(), view.spec().targetState()),
                 view.event(task, EventReason.TASK_STARTING, message)));
     return withWaitReason(view, task, startPlan);
+  }
+
+  /** A stop that takes longer than usual is shown as the reason why the task has not started. */
+  private static Plan awaitPredecessor(
+      SlotView view, Task task, PlacedTask stopping, Optional<Instant> timeout, Instant now) {
+    Instant slowAt = task.meta().createdAt().plus(StopTime.MIN_WAIT);
+    if (now.isBefore(slowAt)) {
+      return withWaitReason(view, task, Optional.empty(), Plan.requeueAt(slowAt));
+    }
+    Reason reason = ReasonCode.PREDECESSOR_STOPPING.of(stopping.node().orElseThrow().meta().name());
+    return withWaitReason(view, task, Optional.of(reason), Plan.empty().withRequeueAt(timeout));
+  }
+
+  /** Returns whether a task replaces one that has neither crashed nor been updated. */
+  private static boolean followsRelocation(SlotView view, PlacedTask waiting) {
+    List<PlacedTask> earlier = earlierAttempts(view, waiting);
+    return waiting.task().displacement()
+        || (!waiting.task().partOfRollout()
+            && !earlier.isEmpty()
+            && (earlier.getLast().isOnDrainedNode()
+                || !RestartRule.terminatedOnItsOwn(earlier.getLast().task())));
   }
 
   /** The task has never run, so neither the restart policy nor the update's pace applies. */
@@ -432,9 +467,10 @@ public final class RestartController implements Controller<SlotId, SlotView> {
                     + " was superseded while it waited for its dependencies")));
   }
 
-  private static String startMessage(boolean slotIsFree, Duration timeout, boolean wasDelayed) {
-    if (!slotIsFree) {
-      return "starting because the previous task did not stop within " + timeout.toSeconds() + " s";
+  private static String startMessage(Optional<Duration> exceeded, boolean wasDelayed) {
+    if (exceeded.isPresent()) {
+      return "starting because the previous task did not stop within %d s"
+          .formatted(exceeded.get().toSeconds());
     }
     return wasDelayed
         ? "starting because the restart delay has elapsed"
@@ -556,6 +592,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (!view.fence().holders().isEmpty()) {
       return "; the replacement starts when the previous task is reported stopped or its lease"
           + " expires";
+    }
+    if (!delayApplies(view, old) && !view.awaitedDependencies().isEmpty()) {
+      return "; the replacement is " + view.awaitedDependencies().getFirst().reason().message();
     }
     return delayApplies(view, old)
         ? "; the replacement starts in " + formatDuration(delay)

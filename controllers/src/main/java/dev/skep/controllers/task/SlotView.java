@@ -17,6 +17,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.HostPaths;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.VolumeWaitReasons;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.EffectivePolicy;
@@ -26,6 +27,7 @@ import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.slots.StartOrder;
 import dev.skep.controllers.slots.TaskIds;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +51,8 @@ import java.util.function.BiFunction;
  * @param orderGivesWay whether the newest desired task has no room next to its predecessor
  * @param waitReason the stored wait reason of the newest desired task; empty if there is none
  * @param volumeWait why the newest desired task waits for the node of its volume, if it does
- * @param preStopTimeout the longest time for which hooks delay a stop that is in progress
+ * @param stopTimeout how long a replacement waits for the slot's tasks to stop; empty for no limit
+ * @param awaitedDependencies the dependencies that start before the next task
  * @param taskIds derives the IDs of new tasks
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param deferredEviction the eviction that waits for the newest desired task to finish, if any
@@ -67,7 +70,8 @@ public record SlotView(
     boolean orderGivesWay,
     Optional<Reason> waitReason,
     Optional<Reason> volumeWait,
-    Duration preStopTimeout,
+    Optional<Duration> stopTimeout,
+    List<StartOrder.Wait> awaitedDependencies,
     TaskIds taskIds,
     boolean oneTime,
     Optional<DeferredEviction> deferredEviction,
@@ -163,9 +167,13 @@ public record SlotView(
         newestDesired.filter(it -> EffectivePolicy.givesWay(state, it.task())).isPresent(),
         newestDesired.flatMap(placed -> state.waitReason(placed.task().id())),
         newestDesired.filter(PlacedTask::waitsForVolumeNode).map(placed -> nodeDown(state, placed)),
-        slot.tasks().stream()
-            .map(it -> PlacedTask.preStopTimeout(it.task(), state))
-            .reduce(Duration.ZERO, Duration::plus),
+        StopTime.awaited(
+            state,
+            slot.tasks().stream().filter(PlacedTask::mayBeRunning).map(PlacedTask::task).toList()),
+        StartOrder.awaitedBy(
+            state,
+            service,
+            newestDesired.map(it -> it.task().meta().createdAt()).orElse(Instant.EPOCH)),
         TaskIds.of(state),
         OneTimeWork.isPerformedBy(state, service.id()),
         newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)),

@@ -15,8 +15,8 @@
  *   <li>A task has at most one replacement, whose ID is derived from the task's ID.
  *   <li>The replacement is created immediately with the desired state {@code ready}, so that it is
  *       scheduled and prepared while it waits. It is allowed to start after the restart delay has
- *       elapsed and the previous task has stopped. It waits at most one minute for the previous
- *       task.
+ *       elapsed and the previous task has stopped. {@link dev.skep.controllers.disruption.StopTime}
+ *       limits the wait for the previous task.
  *   <li>If the previous task's node is down, the replacement can start immediately.
  *   <li>A task of a global service is replaced only if it terminated on its own on an eligible
  *       node. {@code GlobalServiceController} handles all other cases.

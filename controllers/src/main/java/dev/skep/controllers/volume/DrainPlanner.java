@@ -252,7 +252,14 @@ public final class DrainPlanner {
                         findVolumeElsewhere(user, target.node)
                             .map(it -> forService(group, user.spec().name(), it))
                             .stream())
-                    .findFirst());
+                    .findFirst())
+            .or(() ->
+                rules
+                    .findMajority(source, target.node)
+                    .map(budget ->
+                        ("would have most members of %s (to leave this one stopped, omit"
+                                + " --move-volumes)")
+                            .formatted(budget.name())));
     if (problem.isPresent()) {
       return problem;
     }

@@ -16,6 +16,7 @@ import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.VolumeDisruption;
@@ -184,15 +185,14 @@ public final class MovePlanner {
   }
 
   private Optional<Reason> findStall() {
-    // The tasks that have stopped count too, because their hooks have used the time.
+    // The tasks that have stopped count too, because they have used the time.
     Stream<Task> stopping =
         state
             .tasksOnNode(progress.source())
             .filter(task ->
                 progress.volumes().stream().anyMatch(name -> VolumeUse.follows(state, task, name)));
-    Duration hooks =
-        move().stopsTasks() ? VolumeDisruption.maxHookTime(state, stopping) : Duration.ZERO;
-    if (now.isBefore(progress.progressAt().plus(STALL_TIMEOUT).plus(hooks))) {
+    Duration stop = move().stopsTasks() ? StopTime.allowed(state, stopping) : Duration.ZERO;
+    if (now.isBefore(progress.progressAt().plus(STALL_TIMEOUT).plus(stop))) {
       return Optional.empty();
     }
     String activity =

@@ -149,12 +149,26 @@ class GitSyncControllerTest {
   }
 
   @Test
-  void convergesOnlyAfterTheOtherServicesHaveRemainedHealthy() {
+  void convergesAfterTheMonitoringPeriodAndKeepsWatchingTheOtherServices() {
     monitorClient();
     finishRollout();
-    assertThat(outcomeAfter(Duration.ofSeconds(15))).isEqualTo(RolloutOutcome.PROGRESSING);
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.PROGRESSING);
     assertThat(outcomeAfter(Duration.ofSeconds(5))).isEqualTo(RolloutOutcome.CONVERGED);
+    assertThat(reconcile().monitored()).isNotEmpty();
+    assertThat(outcomeAfter(Duration.ofSeconds(15))).isEqualTo(RolloutOutcome.CONVERGED);
     assertThat(reconcile().monitored()).isEmpty();
+  }
+
+  @Test
+  void convergedCommitFailsIfAnotherServiceBreaksWhileItIsWatched() {
+    monitorClient();
+    finishRollout();
+    assertThat(outcomeAfter(Duration.ofSeconds(5))).isEqualTo(RolloutOutcome.CONVERGED);
+
+    crashClient();
+    crashClient();
+
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.FAILED);
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.disruption.StopTime;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +77,7 @@ class PinnedTaskTest {
   void updateWaitsForTheOldTaskToStopDespiteStartFirst() {
     fixture.updateService("db", forceUpdate());
     cluster.runControllers();
-    fixture.advanceTime(RestartController.OLD_TASK_TIMEOUT.multipliedBy(2));
+    fixture.advanceTime(StopTime.MIN_WAIT.multipliedBy(2));
     cluster.runControllers();
     assertThat(fixture.tasks("db")).containsExactly("1 running@b -> shutdown", "1 pending");
     assertThat(cluster.waitReason("db"))

@@ -17,6 +17,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.slots.TaskIds;
@@ -413,7 +414,7 @@ class RestartControllerTest {
   void defaultsMatchSwarm() {
     assertThat(RestartPolicy.defaults())
         .isEqualTo(new RestartPolicy(Condition.ANY, Duration.ofSeconds(5), 0, Duration.ZERO));
-    assertThat(RestartController.OLD_TASK_TIMEOUT).isEqualTo(Duration.ofMinutes(1));
+    assertThat(StopTime.MIN_WAIT).isEqualTo(Duration.ofMinutes(1));
   }
 
   @Test

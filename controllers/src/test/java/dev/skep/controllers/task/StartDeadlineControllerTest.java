@@ -10,6 +10,7 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.util.List;
@@ -123,9 +124,7 @@ class StartDeadlineControllerTest {
     ClusterFixture fixture =
         withTimedOutTask().reconcile(new SchedulerController(), SchedulerController.Scope.CLUSTER);
     fixture.assertSettled(new RestartController(), FIRST_SLOT);
-    fixture
-        .advanceTime(RestartController.OLD_TASK_TIMEOUT)
-        .reconcile(new RestartController(), FIRST_SLOT);
+    fixture.advanceTime(StopTime.MIN_WAIT).reconcile(new RestartController(), FIRST_SLOT);
     assertThat(fixture.tasks("web")).contains("1 assigned@b");
   }
 

@@ -464,6 +464,19 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       await(operation.description(), finished::get);
     }
 
+    SimWorld world() {
+      return world;
+    }
+
+    void update(String service, SpecModifier change) {
+      commit(services.update(service, change::apply));
+    }
+
+    List<Task> running(String service) {
+      Id id = state().serviceByName(service).orElseThrow().id();
+      return running().stream().filter(task -> task.service().equals(id)).toList();
+    }
+
     void converge() {
       Simulation.converge(world);
     }
@@ -477,7 +490,7 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       world.faultSettings().leaderDisturbedUntil = Long.MAX_VALUE;
     }
 
-    private void awaitUpdate(UpdateStatus.State expected) {
+    void awaitUpdate(UpdateStatus.State expected) {
       await(
           "the update is " + expected,
           () ->
@@ -513,11 +526,11 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
           .toList();
     }
 
-    private RolloutOutcome outcome() {
+    RolloutOutcome outcome() {
       return state().stackByName(STACK).flatMap(Stack::current).orElseThrow().status().outcome();
     }
 
-    private Service service() {
+    Service service() {
       return state().serviceByName(WEB).orElseThrow();
     }
 

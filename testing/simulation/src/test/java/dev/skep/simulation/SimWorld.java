@@ -186,6 +186,9 @@ final class SimWorld {
 
   /** Starts all simulated processes and periodic checks. */
   void start() {
+    if (seed() % 2 == 1) {
+      generator().enableReleaseDefaults();
+    }
     startCluster();
     operators.forEach(Operator::scheduleNext);
     faultInjector.scheduleNext();

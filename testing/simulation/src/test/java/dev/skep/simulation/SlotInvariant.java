@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import static dev.skep.api.value.TaskState.READY;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -13,10 +14,11 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.TaskIds;
-import dev.skep.controllers.task.RestartController;
 import dev.skep.simulation.SimEngine.Container;
 import dev.skep.simulation.SimEngine.Phase;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -159,11 +161,10 @@ final class SlotInvariant implements Invariant {
       if (!lost && wasDesired(other, commit.before()) && startFirst.allowsOverlap(task.id())) {
         continue;
       }
-      boolean waited =
-          !commit
-              .committed()
-              .at()
-              .isBefore(task.meta().createdAt().plus(RestartController.OLD_TASK_TIMEOUT));
+      ContainerSpec old =
+          commit.after().serviceRevision(other.revision()).orElseThrow().spec().task().container();
+      Duration timeout = Collections.max(List.of(Duration.ofMinutes(1), old.maxStopDuration()));
+      boolean waited = !commit.committed().at().isBefore(task.meta().createdAt().plus(timeout));
       if (!lost && !waited && !isFencedOff(other, commit)) {
         throw new InvariantViolation(
             "a task waits for its predecessor to stop",

@@ -10,6 +10,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -67,6 +68,7 @@ final class SpecGenerator {
   private List<String> standaloneNames = List.of("lone", "solo");
   private int manifestCount;
   private double routeProbability;
+  private boolean leavesKeysUnset;
   private UnaryOperator<List<ServiceSpec>> addRules = UnaryOperator.identity();
 
   SpecGenerator(SimRandom random) {
@@ -87,6 +89,11 @@ final class SpecGenerator {
   /** Gives some services routes from now on. Without this call, a seed has no routes. */
   void enableRoutes() {
     routeProbability = random.pick(List.of(0.15, 0.5));
+  }
+
+  /** Leaves the release settings of most services to skep from now on. */
+  void enableReleaseDefaults() {
+    leavesKeysUnset = true;
   }
 
   /** Gives stacks placement rules, budgets and readiness checks from now on. */
@@ -261,7 +268,10 @@ final class SpecGenerator {
         null,
         List.of(),
         null,
-        false);
+        false,
+        leavesKeysUnset && random.withProbability(0.7)
+            ? ReleaseDefaults.ALL.withErrorRate(false)
+            : null);
   }
 
   /** Generates at most one route, from so few names that services compete for them. */

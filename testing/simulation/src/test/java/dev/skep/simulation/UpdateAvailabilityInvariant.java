@@ -77,6 +77,7 @@ final class UpdateAvailabilityInvariant implements Invariant {
     }
     Service service = planned.service(task.service()).orElseThrow();
     if (startsFirst(spec, service)
+        && !lacksRoom(slot, spec, planned)
         && VolumeInvariant.pinnedMount(task, planned).isEmpty()
         && HostPathPins.keptPaths(planned, task).isEmpty()
         && desiredTasks(slot, planned)
@@ -94,6 +95,13 @@ final class UpdateAvailabilityInvariant implements Invariant {
     if (updated) {
       onStoppedByUpdate(task, service, spec, planned);
     }
+  }
+
+  /** An order that skep has chosen gives way if the scheduler finds no room for both tasks. */
+  private static boolean lacksRoom(SlotId slot, ServiceSpec spec, ClusterState state) {
+    return spec.defaulted().updateOrder()
+        && desiredTasks(slot, state)
+            .anyMatch(it -> it.node() == null && state.waitReason(it.id()).isPresent());
   }
 
   /** A restart of skepd that outlasts the lease kills a singleton, whatever an update does. */

@@ -73,6 +73,7 @@ class ServiceCodecTest {
             .withBackup(null)
             .withStandby(null)
             .withSharesVolumes(false)
+            .withReleaseDefaults(null)
             .withRollout(null)
             .withDisruption(null)
             .withStackDependencies(List.of())

@@ -1,4 +1,4 @@
-package dev.skep.controllers.rollback;
+package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
@@ -12,18 +12,16 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.TaskData;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.slots.RestartRule;
-import dev.skep.controllers.slots.RolloutAttempts;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** Finds the reasons against an automatic rollback that a user has not explicitly asked for. */
-final class RollbackRisks {
+public final class RollbackRisks {
   private RollbackRisks() {}
 
   /** Returns why a service must not return to its previous spec, or empty if it may. */
-  static Optional<Reason> find(ClusterState state, Service service, ServiceRevision target) {
+  public static Optional<Reason> find(ClusterState state, Service service, ServiceRevision target) {
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean unrequested =
         current.defaulted().failureAction()

@@ -1,4 +1,4 @@
-package dev.skep.controllers.rollback;
+package dev.skep.controllers.slots;
 
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -68,8 +68,8 @@ public final class Probations {
             .allMatch(task -> task.status().at().isBefore(replacedAt.minus(PERIOD)));
   }
 
-  /** A rejection and an interruption are problems of the node, so they do not count. */
-  static boolean hasCrashed(Task task, ServiceSpec spec) {
+  /** Returns whether a task has crashed. A rejection or an interruption is due to its node. */
+  public static boolean hasCrashed(Task task, ServiceSpec spec) {
     return task.status().cause() != Task.StatusCause.INTERRUPTED
         && (task.state() == TaskState.FAILED
             || (task.state() == TaskState.COMPLETE
