@@ -41,7 +41,7 @@ public record InProcessCli(
    */
   public static String[] detached(String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
-    Stream.of("apply", "stack rollback", "job run", "backup run")
+    Stream.of("apply", "stack rollback", "rollback stack", "job run", "backup run")
         .map(command -> List.of(command.split(" ")))
         .filter(command -> Collections.indexOfSubList(all, command) == 0)
         .findFirst()

@@ -179,6 +179,7 @@ class LayeringTest {
           controllerPackage,
           "dev.skep.api..",
           "dev.skep.controllers",
+          "dev.skep.controllers.disruption",
           "dev.skep.controllers.health",
           "dev.skep.controllers.slots",
           "dev.skep.controllers.placement");

@@ -15,7 +15,6 @@ import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.controllers.placement.TaskLayout.Member;
-import dev.skep.controllers.slots.DisruptionBudget;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -148,29 +147,16 @@ public record MoveTargets(PlacementModel model, List<User> users) {
     return Optional.empty();
   }
 
-  /**
-   * Returns a budget of which a move would gather most members on one node, whose failure would
-   * then end their quorum. It does not count if the source has that majority now.
-   */
-  public Optional<DisruptionBudget> findMajority(Node source, Node target) {
-    ClusterState state = model.state();
-    return active()
-        .flatMap(user -> DisruptionBudget.of(state, user.service).stream())
-        .filter(budget -> budget.members().size() > 2 && !hasMajority(budget, source))
-        .filter(budget ->
-            afterMove(target, () -> Optional.of(budget).filter(it -> hasMajority(it, target)))
-                .isPresent())
-        .findFirst();
-  }
-
-  private boolean hasMajority(DisruptionBudget budget, Node node) {
+  /** Returns how many slots of some services a node has after the users have moved there. */
+  public long countAfterMove(Node node, List<Id> services) {
     int index = model.candidate(node).index();
-    long count =
-        budget.services().stream()
-            .flatMap(service -> model.layout().members(service.id()).stream())
-            .filter(it -> it.node() == index && it.desired())
-            .count();
-    return 2 * count > budget.members().size();
+    return afterMove(
+        node,
+        () ->
+            services.stream()
+                .flatMap(service -> model.layout().members(service).stream())
+                .filter(it -> it.node() == index && it.desired())
+                .count());
   }
 
   /**

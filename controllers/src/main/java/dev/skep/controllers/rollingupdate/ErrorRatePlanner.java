@@ -121,11 +121,10 @@ public final class ErrorRatePlanner {
     boolean mayHang =
         (pending >= MIN_PENDING || pending > updated.requests())
             && pending * PENDING_RATIO > updated.requests();
+    boolean isIdle = proxies.isEmpty() && spec.defaulted().errorRate();
     boolean due =
         isRequested(service)
-            && (complete
-                || (proxies.isEmpty() && spec.defaulted().errorRate())
-                || waited.compareTo(REPORT_TIMEOUT) >= 0)
+            && (complete || isIdle || waited.compareTo(REPORT_TIMEOUT) >= 0)
             && (!mayHang || waited.compareTo(responseTimeout(state, service)) >= 0);
     long refused = counts.stream().mapToLong(Update::refused).sum();
     updated = withLostErrors(updated, refused, review);

@@ -87,7 +87,7 @@ final class StackCondition {
   private static Optional<Reason> describeIfUnmet(
       ClusterState state, Service service, String stack) {
     String name = service.meta().name();
-    if (StackHistory.isRolledBackFromFiles(state, service)) {
+    if (StackHistory.isRolledBack(state, service)) {
       return Optional.of(ReasonCode.DEPENDENCY_STACK_ROLLED_BACK.of(name, stack));
     }
     Condition condition =

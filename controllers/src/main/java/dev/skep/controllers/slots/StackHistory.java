@@ -7,6 +7,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The revisions of a service's stack, which show which specs belong together and which have run.
@@ -107,9 +108,26 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
 
   /**
    * Returns whether a rollback has left a service with another task template than the latest apply
-   * of its stack requested. An update of a followed tag counts as an apply.
+   * of its stack requested. The files of a service that follows its tag request no specific digest.
    */
   public static boolean isRolledBackFromFiles(ClusterState state, Service service) {
+    String digest = state.spec(service.id()).orElseThrow().image().digest();
+    return isRolledBackFrom(
+        state,
+        service,
+        requested ->
+            requested.spec().followsTag() || ServiceRevision.Cause.isImageUpdate(requested.cause())
+                ? requested.spec().withImageDigest(digest)
+                : requested.spec());
+  }
+
+  /** Like {@link #isRolledBackFromFiles}, but the rollback of a followed tag also counts. */
+  static boolean isRolledBack(ClusterState state, Service service) {
+    return isRolledBackFrom(state, service, ServiceRevision::spec);
+  }
+
+  private static boolean isRolledBackFrom(
+      ClusterState state, Service service, Function<ServiceRevision, ServiceSpec> wanted) {
     ServiceSpec restored = state.spec(service.id()).orElseThrow();
     if (!of(state, restored).hasGoneBack(service)) {
       return false;
@@ -119,7 +137,7 @@ public record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
         .flatMap(Stack::current)
         .map(latest -> latest.services().get(restored.name()))
         .flatMap(state::serviceRevision)
-        .map(ServiceRevision::spec)
+        .map(wanted)
         .map(requested -> !requested.withForceUpdateOf(restored).hasSameTaskConfig(restored))
         // A stack that the Docker API has deployed has no revisions.
         .orElse(service.lastRolloutCause().filter(ServiceRevision.Cause::failure).isPresent());

@@ -184,7 +184,7 @@ class BackupPlannerTest {
   }
 
   @Test
-  void taskWithoutAHookDoesNotExtendAStop() {
+  void taskWithoutAHookExtendsAStopOnlyByItsGracePeriod() {
     cluster.hasVolumes("a", "data", "index");
     fixture.service("search", 1, mounts("data", "index"));
     backups.deploy();
@@ -193,7 +193,9 @@ class BackupPlannerTest {
 
     assertThat(backups.next()).isEqualTo(capture("index"));
     assertThat(backups.next(PREPARED))
-        .isEqualTo(new BackupStep.Stop(List.of("data"), fixture.node("a"), BackupFixture.DOWNTIME));
+        .isEqualTo(
+            new BackupStep.Stop(
+                List.of("data"), fixture.node("a"), BackupFixture.DOWNTIME.plusSeconds(10)));
   }
 
   @Test

@@ -94,6 +94,15 @@ class ErrorRateComparisonTest {
   }
 
   @Test
+  void oneClientSufficesIfOnlyTheNewTasksFailEveryRequest() {
+    Responses old = new Responses(5, 0);
+
+    assertThat(compare(repeated(5), old, Responses.NONE).code()).isEqualTo("ErrorRateExceeded");
+    assertThat(compare(repeated(4), old, Responses.NONE).code()).isEqualTo("ErrorRateElevated");
+    assertThat(compare(repeated(5), Responses.NONE, old).code()).isEqualTo("ErrorRateElevated");
+  }
+
+  @Test
   void repeatedRequestIsTrackedAmongManyOthers() {
     Responses sum = Responses.NONE;
     for (int i = 0; i < 500; i++) {

@@ -79,7 +79,8 @@ class PinnedTaskTest {
     cluster.runControllers();
     fixture.advanceTime(StopTime.MIN_WAIT.multipliedBy(2));
     cluster.runControllers();
-    assertThat(fixture.tasks("db")).containsExactly("1 running@b -> shutdown", "1 pending");
+    assertThat(fixture.tasks("db"))
+        .containsExactly("1 running@b -> shutdown", "1 pending -> ready");
     assertThat(cluster.waitReason("db"))
         .isEqualTo("waiting for the previous task to stop using volume data on node b");
 

@@ -141,6 +141,19 @@ class DrainPlannerTest {
   }
 
   @Test
+  void noTargetGetsAMajorityOfTheMembers() {
+    cluster.hasVolumes("a", "db-1");
+    cluster.hasVolumes("b", "db-2");
+    cluster.hasVolumes("c", "db-3");
+    fixture.service("db", 3, volume("db-{{.Task.Slot}}"));
+    assertThat(obstacle()).contains("b would have most members of service db");
+
+    fixture.put(Samples.node("d"));
+    cluster.hasVolumes("d");
+    assertThat(moves()).containsExactly("[db-1] [db] d");
+  }
+
+  @Test
   void earlierMovesUseUpTheSpaceOfATarget() {
     cluster.hasVolumes("a", "data", "queue");
     fixture.service("db", 1, volume("data")).service("mq", 1, volume("queue"));

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Moves the volume {@code data} of the service {@code db} from node a to node b, in term 2. */
 class MovePlannerTest {
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
   private static final Id ATTEMPT = Samples.id("attempt");
   private static final StepFailure UNREACHABLE = new StepFailure("no response", true);
   private static final String COPY = "incomplete ID-2-0";
@@ -141,7 +142,7 @@ class MovePlannerTest {
 
     now = now.plus(Duration.ofHours(1));
     perform(next(), "Wait TASKS");
-    now = now.plus(MovePlanner.STALL_TIMEOUT);
+    now = now.plus(MovePlanner.STALL_TIMEOUT).plus(GRACE_PERIOD);
     perform(next(), "Abort VolumeMoveStalled");
   }
 
@@ -424,7 +425,7 @@ class MovePlannerTest {
   @Test
   void moveWithoutProgressFails() {
     enter(Phase.STOPPING);
-    now = now.plus(MovePlanner.STALL_TIMEOUT).minusSeconds(1);
+    now = now.plus(MovePlanner.STALL_TIMEOUT).plus(GRACE_PERIOD).minusSeconds(1);
     perform(next(), "Wait TASKS");
 
     now = now.plusSeconds(1);

@@ -8,6 +8,8 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
@@ -124,6 +126,27 @@ class SwitchoverTest {
     fixture.put(data().withMove(move.withPhase(Phase.STOPPING)));
     cluster.settle();
     assertThat(cluster.running("db")).isEmpty();
+  }
+
+  @Test
+  void dependentSwitchesOverOnceItsDependencyHasStopped() {
+    cluster.hasVolumes("a", "data", "files");
+    fixture.service(
+        "app",
+        1,
+        SpecModifier.volume("files"),
+        SpecModifier.dependsOn(new Dependency("db", Condition.SERVICE_STARTED, true, false)),
+        it -> it.withStandby(StandbySpec.every(Duration.ofMinutes(1))));
+    cluster.settle();
+    fixture.put(cluster.volume("files").withStandby(new Standby(COPY, ROUND, null, 0)));
+
+    set("a", Availability.DRAIN);
+    assertThat(cluster.volume("files").move()).isNull();
+    assertThat(cluster.running("app")).containsExactly("1@a");
+
+    fixture.put(data().withMove(Objects.requireNonNull(data().move()).withPhase(Phase.STOPPING)));
+    cluster.settle();
+    assertThat(cluster.volume("files").move()).isNotNull();
   }
 
   @Test

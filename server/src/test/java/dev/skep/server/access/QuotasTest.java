@@ -85,7 +85,7 @@ class QuotasTest {
           deploy: {replicas: 3, resources: {reservations: {memory: 1g}}} | reserve 3GiB of memory, and the quota is 2GiB
           deploy: {replicas: 4, resources: {reservations: {memory: 4096p}}} | of memory, and the quota is 2GiB
           deploy: {replicas: 100, restart_policy: {max_attempts: 1000}} | of stored data, and the quota is 32MiB
-          ports: ['8111:80'], deploy: {replicas: 244} | 245 addresses of the ingress network
+          ports: ['8111:80'], deploy: {replicas: 244} | 246 addresses of the ingress network
           x-skep: {routes: ['a.test:80']}, deploy: {replicas: 120, update_config: {order: start-first, parallelism: 0}} | 240 addresses of the ingress network
           ports: ['30000-32500:30000-32500'] | 2501 ports of the range
           """)

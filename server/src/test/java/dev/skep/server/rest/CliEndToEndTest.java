@@ -6,6 +6,7 @@ import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
@@ -95,7 +96,7 @@ class CliEndToEndTest {
             manager.clock(),
             manager::sleep,
             action -> () -> {}),
-        all);
+        InProcessCli.detached(all));
   }
 
   private String out() {

@@ -33,7 +33,7 @@ class CliHealthTest {
             image: %s
             deploy:
               replicas: 2
-              update_config: {monitor: 500ms}
+              update_config: {monitor: 500ms, failure_action: pause}
               restart_policy: {delay: 10ms}
         """
             .formatted(image));

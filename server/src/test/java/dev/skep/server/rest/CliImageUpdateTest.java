@@ -138,6 +138,23 @@ class CliImageUpdateTest {
   }
 
   @Test
+  void dependentStackIsHeldUntilARolledBackTagIsFixed() throws Exception {
+    apply("");
+    cli.manager().breakImage(APP + "@" + digest(2));
+    push(2);
+    check();
+
+    cli.write("other.yml", "x-skep: {depends_on: [s/web]}\nservices: {app: {image: 'other:1'}}");
+    cli.runOk("apply", "-f", "other.yml", "-s", "t");
+    cli.revision();
+    assertThat(cli.runOk("describe", "service", "t_app")).contains("DependencyFailed");
+
+    push(3);
+    check();
+    cli.runOk("wait", "stack", "t", "--timeout=1m");
+  }
+
+  @Test
   void applyDoesNotReleaseAServiceThatAwaitsARolledBackOne() throws Exception {
     apply("");
     cli.manager().breakImage(APP + "@" + digest(2));

@@ -180,7 +180,7 @@ class CliServicesTest {
 
   @Test
   void pausedUpdateIsReportedAndReplacedByNextUpdate() {
-    createWeb("--replicas=2", "--restart-delay=1ms");
+    createWeb("--replicas=2", "--restart-delay=1ms", "--update-failure-action=pause");
     CliResult failed =
         cli.skep("service", "update", "--image=" + InMemoryManager.BROKEN_IMAGE, "web");
     assertThat(failed.code()).isEqualTo(3);
@@ -225,7 +225,7 @@ class CliServicesTest {
 
   @Test
   void pausedUpdateFailsAgainWhenRetried() {
-    createWeb("--replicas=2", "--restart-condition=none");
+    createWeb("--replicas=2", "--restart-condition=none", "--update-failure-action=pause");
     CliResult result =
         cli.skep("service", "update", "--image", InMemoryManager.BROKEN_IMAGE, "web");
     assertThat(result.code()).as(result.err()).isEqualTo(3);
@@ -348,6 +348,7 @@ class CliServicesTest {
         "--update-delay=1s",
         "--update-max-failure-ratio=0.2",
         "--update-order=start-first",
+        "--rollback-order=stop-first",
         "--endpoint-mode=dnsrr",
         "--publish=published=8123,target=80,mode=host",
         "busybox",
@@ -374,7 +375,7 @@ class CliServicesTest {
                 + "\"MaxReplicas\":2},\"LogDriver\":{\"Name\":\"json-file\",\"Options\":{"
                 + "\"max-size\":\"1m\"}},\"ForceUpdate\":0,\"Runtime\":\"container\"},"
                 + "\"Mode\":{\"Replicated\":{\"Replicas\":1}},\"UpdateConfig\":{\"Parallelism\":1,"
-                + "\"Delay\":1000000000,\"FailureAction\":\"pause\",\"Monitor\":5000000000,"
+                + "\"Delay\":1000000000,\"FailureAction\":\"rollback\",\"Monitor\":5000000000,"
                 + "\"MaxFailureRatio\":0.2,\"Order\":\"start-first\"}")
         .contains(
             "\"EndpointSpec\":{\"Mode\":\"dnsrr\",\"Ports\":[{\"Protocol\":\"tcp\",\"TargetPort\":80,"

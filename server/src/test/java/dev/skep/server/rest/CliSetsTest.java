@@ -7,6 +7,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.value.Kind;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.http.UnixListener;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -131,7 +132,7 @@ class CliSetsTest {
             manager.clock(),
             manager::sleep,
             action -> () -> {}),
-        all);
+        InProcessCli.detached(all));
   }
 
   private String out() {

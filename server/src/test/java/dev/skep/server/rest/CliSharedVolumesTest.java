@@ -150,7 +150,8 @@ class CliSharedVolumesTest {
     ServiceSpec deployed = spec();
 
     apply(STACK.formatted(2));
-    assertThat(spec()).isEqualTo(deployed);
+    assertThat(spec().hasSameTaskConfig(deployed)).isTrue();
+    assertThat(spec().sharesVolumes()).isFalse();
 
     run("service scale -d blog_web=1");
     Polling.until(() -> state().volumeByName("uploads").map(Volume::node).isPresent());

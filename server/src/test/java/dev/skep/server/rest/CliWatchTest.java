@@ -25,6 +25,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EventStream;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.view.StackViews;
 import io.vertx.core.Vertx;
@@ -484,7 +485,7 @@ class CliWatchTest {
             InstantSource.system(),
             Thread::sleep,
             _ -> () -> {}),
-        (command + " --socket=" + files.resolve("skep.sock")).split(" "));
+        InProcessCli.detached((command + " --socket=" + files.resolve("skep.sock")).split(" ")));
   }
 
   private static String text(ByteArrayOutputStream stream) {

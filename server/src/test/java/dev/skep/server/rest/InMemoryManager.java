@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.service.RolloutAdmission;
 import dev.skep.agent.history.HistoryRecorder;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
@@ -16,6 +17,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.RouteFailure;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -44,6 +46,7 @@ import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
 import dev.skep.controllers.runtime.ControllerDriver;
 import dev.skep.controllers.runtime.DriverSettings;
 import dev.skep.controllers.runtime.StandardControllers;
@@ -376,6 +379,24 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         .map(next -> Duration.between(clock.instant(), next).toMillis())
         .ifPresent(wait ->
             timer = thread.schedule(this::reconcile, Math.max(1, wait), TimeUnit.MILLISECONDS));
+    store
+        .state()
+        .activeServices()
+        .filter(ErrorRatePlanner::isRequested)
+        .forEach(this::compareErrorRates);
+  }
+
+  /** Answers a default check as if no proxy had reported. Tests answer the explicit ones. */
+  private void compareErrorRates(Service service) {
+    ClusterState state = store.state();
+    ErrorRatePlanner.plan(
+            state, service, Map.of(), ErrorRatePlanner.REPORT_TIMEOUT, clock.instant())
+        .filter(_ -> state.spec(service.id()).orElseThrow().defaulted().errorRate())
+        .ifPresent(result ->
+            access.submit(
+                "error-rate",
+                (latest, request) ->
+                    RolloutAdmission.recordErrorRate(latest, request, service, result)));
   }
 
   private static Node.Description host(String name) {

@@ -97,7 +97,8 @@ class StackPlanTest {
         .contains("    deploy.resources.limits.memory: 1g\n")
         .contains("    stop_grace_period: 1m\n")
         .doesNotContain("hunter2")
-        .doesNotContain("failure_action")
+        .contains("    deploy.update_config.failure_action: rollback\n")
+        .doesNotContain("parallelism")
         .doesNotContain("0444")
         .endsWith("Stack shop: 4 to create.\n");
     assertThat(cli.runOk("apply", "-f", "new.yml", "-s", "shop", "--dry-run"))

@@ -195,7 +195,7 @@ class CanaryIT {
 
   @Test
   @Order(9)
-  void releaseWithoutRolloutSettingsIsDegradedUntilItIsRolledBack() {
+  void uncheckedReleaseIsDegradedUntilItIsRolledBack() {
     String url = "https://wiki.internal";
     String stack =
         """
@@ -205,7 +205,7 @@ class CanaryIT {
             environment: {FAIL_EVERY: %d}
             healthcheck: {test: nc 127.0.0.1 8000 -e true, interval: 1m}
             deploy: {update_config: {order: start-first, monitor: 10s}}
-            x-skep: {routes: ["wiki.internal:8000"]}
+            x-skep: {routes: ["wiki.internal:8000"], rollout: {max_error_rate: 100%%}}
         """;
     routes.apply("wiki", stack.formatted(0), "--wait").orThrow();
     routes.awaitOnAllNodes(url, _ -> true);

@@ -75,6 +75,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -342,6 +343,7 @@ class WritersTest {
         OneOffAdmission.create(state, request, "shop_web", container -> container));
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
+    resumeProbation(cluster);
     adoptAndTakeOverVolume(cluster);
     reportMissingStandby(cluster);
 
@@ -485,6 +487,27 @@ class WritersTest {
     cluster.commit(List.of(new Mutation.ReportUpdate(lone.id(), failed)));
     cluster.settle();
     cluster.request((state, request) -> ServiceAdmission.remove(state, request, "lone"));
+  }
+
+  private static void resumeProbation(RecordingCluster cluster) {
+    cluster.request(
+        (state, request) -> ServiceAdmission.create(state, request, Samples.spec("late", 1)));
+    cluster.settle();
+    cluster.request((state, request) ->
+        ServiceAdmission.update(state, request, "late", SpecModifier.image("web:2")::apply));
+    cluster.settle();
+    cluster.advanceTime(Duration.ofSeconds(20));
+    cluster.settle();
+    Service late = ObjectLookup.service(cluster.state(), "late");
+    UpdateStatus.Probation suspended =
+        new UpdateStatus.Probation(cluster.state().time().plusSeconds(300), null);
+    UpdateStatus done = Objects.requireNonNull(late.update()).withProbation(suspended);
+    cluster.commit(List.of(new Mutation.ReportUpdate(late.id(), done)));
+    cluster.report(
+        cluster.state().tasksOfService(late.id()).filter(Task::isServing).findAny().orElseThrow(),
+        TaskState.FAILED);
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "late"));
   }
 
   /** Scales a service with a volume down to one replica, and lets its host join with a new ID. */

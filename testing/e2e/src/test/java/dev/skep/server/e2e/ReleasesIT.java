@@ -1,0 +1,162 @@
+package dev.skep.server.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.server.e2e.RouteClient.RouteReply;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
+import dev.skep.testbed.process.ExecResult;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpVersion;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Releases one stateless replica from a file without update settings, while a client sends ten
+ * requests per second.
+ */
+@Tag("scenario")
+class ReleasesIT {
+  private static final String STACK =
+      """
+      services:
+        web:
+          image: ${ECHO_IMAGE}
+          entrypoint: [sh, -c, '%s']
+          x-skep: {routes: ["%s.internal:8000"]}
+          %s
+      """;
+  private static final String HEALTH_CHECK =
+      "healthcheck: {test: nc 127.0.0.1 8000 -e true, interval: 2s}";
+  private static final String SERVE = "exec /bin/skep-echo";
+
+  @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(2);
+
+  private static RouteFixture routes;
+
+  /** The result of an apply, and the requests that have failed until the old task was alone. */
+  private record Release(ExecResult apply, long failedRequests) {}
+
+  @BeforeAll
+  static void start() throws IOException {
+    routes = new RouteFixture(CLUSTER.get(), Repository.PACKAGES, Duration.ofDays(1));
+  }
+
+  @AfterAll
+  static void close() {
+    routes.close();
+  }
+
+  private static String url(String stack) {
+    return "https://" + stack + ".internal";
+  }
+
+  private static List<String> containers(String stack) {
+    return routes.nodes().stream()
+        .flatMap(node -> RealCluster.containers(node, stack + "_web").stream())
+        .toList();
+  }
+
+  /** Deploys a working version, and then one with the given script. */
+  private static Release release(String stack, String script, String settings) {
+    routes.apply(stack, STACK.formatted(SERVE, stack, settings), "--wait").orThrow();
+    routes.awaitOnAllNodes(url(stack), _ -> true);
+    List<Future<RouteReply>> replies = new CopyOnWriteArrayList<>();
+    try (RouteClient client = routes.newClient(routes.nodes().getFirst(), HttpVersion.HTTP_1_1)) {
+      long timer =
+          routes.vertx().setPeriodic(100, _ -> replies.add(client.send(url(stack), Map.of())));
+      ExecResult apply = routes.apply(stack, STACK.formatted(script, stack, settings), "--wait");
+      CLUSTER.get().await("one task to remain", () -> containers(stack).size() <= 1);
+      routes.vertx().cancelTimer(timer);
+      long failed =
+          replies.stream()
+              .filter(reply -> reply.map(RouteReply::status).otherwise(0).await() != 200)
+              .count();
+      System.out.printf(
+          "%s: %d of %d requests failed%n%s", stack, failed, replies.size(), apply.stderr());
+      return new Release(apply, failed);
+    }
+  }
+
+  private static void awaitVersion(String stack, int version) {
+    routes.awaitOnAllNodes(url(stack), reply -> reply.body().startsWith(version + " "));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void goodReleaseThatStartsSlowlyFailsNoRequest(boolean hasHealthCheck) {
+    String stack = "good-" + hasHealthCheck;
+    Release release =
+        hasHealthCheck
+            ? release(stack, "sleep 1; VERSION=2 " + SERVE, HEALTH_CHECK)
+            : release(stack, "sleep 8; VERSION=2 " + SERVE, "");
+
+    release.apply().orThrow();
+    assertThat(release.failedRequests()).isZero();
+    awaitVersion(stack, 2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "exits, exit 1, true, 0",
+    "exits-unchecked, sleep 1; exit 1, false, 0",
+    "unhealthy, exec sleep 9999, true, 0",
+    "errors, VERSION=2 FAIL_EVERY=1 exec /bin/skep-echo, true, 20"
+  })
+  void badReleaseIsRolledBack(String stack, String script, boolean checked, long maxFailed) {
+    Release release = release(stack, script, checked ? HEALTH_CHECK : "");
+
+    assertThat(release.apply().exitCode()).isEqualTo(3);
+    assertThat(release.apply().stderr()).contains("rolled back");
+    assertThat(release.failedRequests()).isLessThanOrEqualTo(maxFailed);
+    awaitVersion(stack, 1);
+  }
+
+  @Test
+  void releaseThatCrashesLaterFailsItsProbation() {
+    release("late", "VERSION=2 /bin/skep-echo & sleep 20; exit 1", HEALTH_CHECK).apply().orThrow();
+    assertThat(routes.skep("describe", "service", "late_web").stdout()).contains("on probation");
+
+    CLUSTER
+        .get()
+        .await(
+            "the rollback",
+            Duration.ofMinutes(2),
+            () -> routes.skep("stack", "history", "late").stdout().contains("RolledBack"));
+
+    awaitVersion("late", 1);
+  }
+
+  @Test
+  void successorWaitsForAStopThatTakesMoreThanAMinute() {
+    Host host = routes.nodes().getFirst();
+    String stack =
+        """
+        services:
+          db:
+            image: ${ECHO_IMAGE}
+            entrypoint: [sh, -c, 'echo start >>/data/log; trap "sleep %d; echo stopped >>/data/log; exit" TERM; sleep 9999 & wait']
+            stop_grace_period: 2m
+            volumes: ["/run/slow:/data"]
+            x-skep: {data: {/data: shared}}
+            deploy: {placement: {constraints: ["node.hostname == %s"]}}
+        """;
+    host.exec("mkdir", "/run/slow").orThrow();
+    routes.apply("slow", stack.formatted(65, host.name()), "--wait").orThrow();
+
+    routes.apply("slow", stack.formatted(0, host.name()), "--wait").orThrow();
+
+    assertThat(host.exec("cat", "/run/slow/log").orThrow().stdout().lines())
+        .containsExactly("start", "stopped", "start");
+  }
+}
