@@ -45,7 +45,7 @@ class ProbationSimulationTest implements FeatureSimulation {
     }
     if (random.withProbability(0.5)) {
       Dependency onDb = new Dependency(DB, Dependency.Condition.SERVICE_HEALTHY, true, false);
-      web = SpecModifier.dependsOn(onDb).apply(web);
+      web = web.withDependencies(List.of(onDb));
     }
     script.deploy(db, web);
     Set<String> observed = new TreeSet<>();

@@ -56,8 +56,8 @@ class ScriptedReleaseSimulationTest implements ScriptedSimulation<Script> {
   }
 
   private static ServiceSpec web(SpecModifier... modifiers) {
-    return SpecModifier.applyAll(
-        Script.web(ONE, PUBLISHED, SpecModifier.releaseDefaults()), modifiers);
+    return SpecModifier.releaseDefaults()
+        .apply(SpecModifier.applyAll(Script.web(ONE, PUBLISHED), modifiers));
   }
 
   private static void oldTaskSurvivesAReleaseThatExitsSoon(Script script) {

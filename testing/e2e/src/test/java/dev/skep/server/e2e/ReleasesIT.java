@@ -8,6 +8,7 @@ import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpVersion;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
