@@ -260,7 +260,8 @@ public final class ProxyManager implements AutoCloseable {
       boolean watched = false;
       if (target.ingress().isPresent()) {
         watched = meter.setServices(target.ingress().get().services());
-        ServerSync servers = ServerSync.of(target.ingress().get());
+        ServerSync tasks = ServerSync.of(target.ingress().get());
+        ServerSync servers = target.config().map(tasks::withEarlierPorts).orElse(tasks);
         result = reconciler.reconcile(active, render(target), servers);
       }
       if (result.drained()) {

@@ -6,6 +6,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.ProxyConfig;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -28,12 +29,14 @@ import java.util.TreeMap;
  * @param draining the tasks that only finish their requests
  * @param canaries the serving tasks that are canaries
  * @param weights the weights of the tasks of services that have a canary
+ * @param ports the ports of the tasks that do not use the port of their backend
  */
 record ServerSync(
     Map<Id, SortedMap<Id, Ipv4>> serving,
     Set<Id> draining,
     Set<Id> canaries,
-    Map<Id, Integer> weights) {
+    Map<Id, Integer> weights,
+    Map<BackendName, Map<Id, Integer>> ports) {
   /** The map from backend to server. The file is empty, and only the runtime API adds entries. */
   static final String OVERRIDES_FILE = "overrides.map";
 
@@ -58,7 +61,22 @@ record ServerSync(
         }
       }
     }
-    return new ServerSync(serving, draining, canaries, weights);
+    return new ServerSync(serving, draining, canaries, weights, Map.of());
+  }
+
+  /** Returns a copy in which the old tasks of an update keep the ports that their routes had. */
+  ServerSync withEarlierPorts(ProxyConfig config) {
+    Map<BackendName, Map<Id, Integer>> earlier = new HashMap<>();
+    config.hosts().stream()
+        .flatMap(host -> host.routes().stream())
+        .forEach(entry ->
+            entry
+                .earlierPorts()
+                .forEach(it ->
+                    earlier
+                        .computeIfAbsent(BackendName.of(entry), _ -> new HashMap<>())
+                        .put(it.task(), it.port())));
+    return new ServerSync(serving, draining, canaries, weights, earlier);
   }
 
   /** Returns a main configuration file in which the servers are replaced by the serving tasks. */
@@ -199,6 +217,9 @@ record ServerSync(
   private String server(BackendName backend, Id task) {
     return "%s %s:%s %s"
         .formatted(
-            task, tasks(backend).get(task), backend.port(), backend.transport().serverOptions());
+            task,
+            tasks(backend).get(task),
+            ports.getOrDefault(backend, Map.of()).getOrDefault(task, backend.port()),
+            backend.transport().serverOptions());
   }
 }

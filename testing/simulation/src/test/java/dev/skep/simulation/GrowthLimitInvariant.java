@@ -12,7 +12,6 @@ import dev.skep.api.state.EventHistory;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.EvictionReason;
-import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import java.util.List;
 import java.util.Optional;
@@ -74,8 +73,7 @@ final class GrowthLimitInvariant implements Invariant {
     return state
         .tasksInSlot(task.service(), task.slotKey())
         .filter(Task::shouldRun)
-        .anyMatch(
-            other -> isInterrupted(state, other) || PlacedTask.of(other, state).isDisplaced());
+        .anyMatch(other -> isInterrupted(state, other) || TaskOracle.isDisplaced(state, other));
   }
 
   /** Returns whether a task's agent reported an interruption, or its host is or goes down. */

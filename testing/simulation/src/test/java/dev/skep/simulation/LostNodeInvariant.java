@@ -8,7 +8,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -126,12 +125,8 @@ final class LostNodeInvariant implements Invariant {
         .tasksOnNode(node)
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
         .filter(task -> !GlobalTaskInvariant.mustBeKept(state, task))
-        .filter(task -> !PlacedTask.of(task, state).outlastsDrain())
-        .filter(task -> !PlacedTask.of(task, state).awaitsHandover())
-        .filter(task ->
-            PlacedTask.of(task, state).isOnDrainedNode()
-                || !(VolumeInvariant.isPinnedToItsNode(task, state)
-                    || PlacedTask.of(task, state).hostPath().isPresent()))
+        .filter(task -> !TaskOracle.mayOutlastDrain(state, task))
+        .filter(task -> TaskOracle.isDrained(state, task) || !TaskOracle.isPinned(state, task))
         .findFirst();
   }
 }

@@ -10,12 +10,13 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.slots.PlacedTask;
-import dev.skep.controllers.slots.Slot;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,9 +89,16 @@ final class RebalanceInvariant implements Invariant {
 
   /** Counts the service's slots that are on a node or are being moved to it. */
   private static long countOn(@Nullable Id node, Task task, ClusterState state) {
-    return Slot.all(state, task.service()).stream()
-        .flatMap(slot -> slot.newestDesired().stream())
-        .map(PlacedTask::task)
+    return state
+        .tasksOfService(task.service())
+        .filter(Task::shouldRun)
+        .collect(
+            Collectors.toMap(
+                Task::slotKey,
+                it -> it,
+                BinaryOperator.maxBy(Comparator.comparingLong(it -> it.meta().version()))))
+        .values()
+        .stream()
         .filter(
             other -> Objects.equals(node, other.node() == null ? other.moveTarget() : other.node()))
         .count();

@@ -13,7 +13,6 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.slots.PlacedTask;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -262,7 +261,7 @@ final class RollingUpdateInvariant implements Invariant {
             usesRollingUpdates
                 && old.shouldRun()
                 && !awaitsFirstStart(old, planned)
-                && !PlacedTask.of(old, planned).needsReplacement())
+                && !TaskOracle.mustBeReplaced(planned, old))
         .filter(old -> !spec(planned, old.revision()).hasSameTaskConfig(spec))
         .filter(
             old -> !spec(planned, old.revision()).hasSameTaskConfig(spec(planned, task.revision())))

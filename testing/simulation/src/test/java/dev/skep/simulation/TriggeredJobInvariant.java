@@ -6,7 +6,6 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.controllers.slots.PlacedTask;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -79,7 +78,7 @@ final class TriggeredJobInvariant implements Invariant {
         .tasksOfService(job.id())
         .forEach(task ->
             require(
-                !PlacedTask.of(task, planned).mayBeRunning(),
+                !TaskOracle.mayBeRunning(planned, task),
                 "a run started before this task stopped: " + TraceFormatter.describe(task)));
   }
 

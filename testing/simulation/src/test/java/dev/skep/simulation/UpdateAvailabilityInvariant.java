@@ -13,7 +13,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.SingletonFence;
 import dev.skep.controllers.slots.SlotId;
 import java.util.HashSet;
@@ -69,9 +68,9 @@ final class UpdateAvailabilityInvariant implements Invariant {
         || !isServing(task.id(), planned)
         // A scale-down in the same commit removes the task together with its replacement.
         || after.task(task.id()).filter(now -> now.desired() == TaskState.REMOVE).isPresent()
-        || PlacedTask.of(task, planned).isDisplaced()
+        || TaskOracle.isDisplaced(planned, task)
         // A shutdown waits only for a limited time.
-        || PlacedTask.of(task, planned).isStoppedByShutdown()
+        || TaskOracle.isShuttingDown(planned, task)
         || desiredTasks(slot, after).anyMatch(other -> isServing(other.id(), planned))) {
       return;
     }

@@ -97,12 +97,26 @@ public record ProxyConfig(
    * @param users the users of a route with basic authentication. If there are none because the
    *     secret is invalid, the route rejects all requests.
    * @param checksUpdates whether the service's updates compare error rates
+   * @param earlierPorts the ports of the tasks that an update of the route's port has yet to
+   *     replace
    */
   public record ProxyRoute(
-      Id service, String serviceName, Route route, PasswordFile users, boolean checksUpdates) {
+      Id service,
+      String serviceName,
+      Route route,
+      PasswordFile users,
+      boolean checksUpdates,
+      List<TaskPort> earlierPorts) {
+    public ProxyRoute {
+      earlierPorts = Immutable.list(earlierPorts);
+    }
+
     /** Creates the route of a service whose updates do not compare error rates. */
     public ProxyRoute(Id service, String serviceName, Route route, PasswordFile users) {
-      this(service, serviceName, route, users, false);
+      this(service, serviceName, route, users, false, List.of());
     }
   }
+
+  /** The port on which one task serves a route. */
+  public record TaskPort(Id task, int port) {}
 }

@@ -226,7 +226,7 @@ public final class Dispatcher implements AutoCloseable {
     if (finalized) {
       executor.execute(() -> announceSettings(store.state()));
     }
-    if (commit.changes().stream().anyMatch(ProxySnapshot::isAffectedBy)) {
+    if (commit.changes().stream().anyMatch(it -> ProxySnapshot.isAffectedBy(it, commit.state()))) {
       proxy.markChanged(commit.state().revision());
       ProxySnapshotCache.proxyNodes(commit.state())
           .filter(node -> sessions.mark(node, NodeSession::markProxy))

@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.Id;
 import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Cluster;
@@ -10,8 +11,10 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Change;
@@ -21,7 +24,9 @@ import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import dev.skep.api.wire.agent.ProxyConfig.TaskPort;
 import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
+import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.server.cluster.pki.TemporaryCertificate;
 import dev.skep.server.cluster.store.Decryptor;
 import java.security.MessageDigest;
@@ -34,9 +39,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,8 +119,16 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
   }
 
   /** Returns whether a change can affect the configuration. */
-  static boolean isAffectedBy(Change change) {
+  static boolean isAffectedBy(Change change, ClusterState state) {
     return switch (change) {
+      // The restart of an outdated task keeps its port.
+      case Change.Created(Task task) ->
+          state
+              .service(task.service())
+              .filter(service -> !service.revision().equals(task.revision()))
+              .flatMap(service -> state.spec(service.id()))
+              .filter(ServiceSpec::isProxied)
+              .isPresent();
       case Change.Updated(Service before, Service after) ->
           !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
       case Change.Updated(RouteCertificate before, RouteCertificate after) ->
@@ -209,7 +224,44 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
             .orElse(PasswordFile.EMPTY);
     boolean checksUpdates = state.spec(entry.service()).map(ServiceSpec::rollout).isPresent();
     return new ProxyRoute(
-        entry.service(), entry.serviceName(), entry.route(), users, checksUpdates);
+        entry.service(),
+        entry.serviceName(),
+        entry.route(),
+        users,
+        checksUpdates,
+        earlierPorts(state, entry));
+  }
+
+  /**
+   * Uses the previous spec, because the revision of a task can predate a correction of the port
+   * that replaced no task.
+   */
+  private static List<TaskPort> earlierPorts(ClusterState state, ServiceRoute entry) {
+    ServiceSpec current = state.spec(entry.service()).orElseThrow();
+    return state
+        .service(entry.service())
+        .map(Service::previousRevision)
+        .flatMap(state::serviceRevision)
+        .map(ServiceRevision::spec)
+        .stream()
+        .flatMap(previous ->
+            previous.routes().stream()
+                .filter(old -> old.port() != entry.route().port() && old.forwards())
+                .filter(old -> old.name().equals(entry.route().name()))
+                .filter(_ -> !previous.hasSameTaskConfig(current))
+                .flatMap(old ->
+                    tasksWith(state, entry.service(), previous)
+                        .map(task -> new TaskPort(task, old.port()))))
+        .toList();
+  }
+
+  private static Stream<Id> tasksWith(ClusterState state, Id service, ServiceSpec spec) {
+    Set<Id> revisions = RolloutAttempts.equivalentRevisions(state, service, spec);
+    return state
+        .tasksOfService(service)
+        .filter(task -> revisions.contains(task.revision()))
+        .map(Task::id)
+        .sorted();
   }
 
   private static PasswordFile users(PayloadVersion version, Decryptor decryptor) {

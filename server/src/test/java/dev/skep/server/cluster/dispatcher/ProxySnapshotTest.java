@@ -46,7 +46,7 @@ class ProxySnapshotTest {
                               it -> it.withSpec(it.spec().withDashboard(dashboard)))))
               .committed();
 
-      assertThat(enabled.changes()).anyMatch(ProxySnapshot::isAffectedBy);
+      assertThat(enabled.changes()).anyMatch(it -> ProxySnapshot.isAffectedBy(it, enabled.state()));
       ProxySnapshot snapshot =
           ProxySnapshot.of(
               enabled.state(), access, Map.of(), () -> TemporaryCertificate.create(Instant.now()));

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -70,13 +71,18 @@ class ReleasesIT {
 
   /** Deploys a working version, and then one with the given script. */
   private static Release release(String stack, String script, String settings) {
-    routes.apply(stack, STACK.formatted(SERVE, stack, settings), "--wait").orThrow();
+    return release(stack, settings, _ -> STACK.formatted(script, stack, settings));
+  }
+
+  private static Release release(String stack, String settings, UnaryOperator<String> change) {
+    String working = STACK.formatted(SERVE, stack, settings);
+    routes.apply(stack, working, "--wait").orThrow();
     routes.awaitOnAllNodes(url(stack), _ -> true);
     List<Future<RouteReply>> replies = new CopyOnWriteArrayList<>();
     try (RouteClient client = routes.newClient(routes.nodes().getFirst(), HttpVersion.HTTP_1_1)) {
       long timer =
           routes.vertx().setPeriodic(100, _ -> replies.add(client.send(url(stack), Map.of())));
-      ExecResult apply = routes.apply(stack, STACK.formatted(script, stack, settings), "--wait");
+      ExecResult apply = routes.apply(stack, change.apply(working), "--wait");
       CLUSTER.get().await("one task to remain", () -> containers(stack).size() <= 1);
       routes.vertx().cancelTimer(timer);
       long failed =
@@ -121,6 +127,19 @@ class ReleasesIT {
     assertThat(release.apply().stderr()).contains("rolled back");
     assertThat(release.failedRequests()).isLessThanOrEqualTo(maxFailed);
     awaitVersion(stack, 1);
+  }
+
+  @Test
+  void newPortOfARouteAppliesOnlyToTheNewTask() {
+    Release release =
+        release(
+            "port",
+            "environment: {PORTS: '8000'}",
+            file -> file.replace(SERVE, "sleep 3; VERSION=2 " + SERVE).replace("8000", "9000"));
+
+    release.apply().orThrow();
+    assertThat(release.failedRequests()).isZero();
+    awaitVersion("port", 2);
   }
 
   @Test
