@@ -211,7 +211,8 @@ class ProxyCanaryIT {
   private static ProxyConfig routes(LocalProxy proxy, Duration timeout) {
     Route route = Route.of(HOST, proxy.port()).withTls(Route.Tls.NONE).withTimeout(timeout);
     var entry =
-        new ProxyConfig.ProxyRoute(ProxyFixtures.SERVICE, "web", route, PasswordFile.EMPTY, true);
+        new ProxyConfig.ProxyRoute(
+            ProxyFixtures.SERVICE, "web", route, PasswordFile.EMPTY, true, List.of());
     return ProxyFixtures.config(ProxyFixtures.host("", entry));
   }
 

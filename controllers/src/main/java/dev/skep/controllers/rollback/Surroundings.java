@@ -2,6 +2,7 @@ package dev.skep.controllers.rollback;
 
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -78,7 +79,8 @@ record Surroundings(
             node.status().state() == Node.State.READY
                 && node.status().departure() == null
                 && !node.hasDiskPressure()
-                && node.networkConditions().isEmpty());
+                && node.networkConditions().stream()
+                    .allMatch(it -> it.type() == Condition.Type.ENGINE_SETTING));
   }
 
   /** Returns how long a failure of a node or a neighbor can remain unnoticed. */

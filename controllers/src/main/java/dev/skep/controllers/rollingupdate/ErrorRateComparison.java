@@ -106,7 +106,7 @@ final class ErrorRateComparison {
             .sum());
   }
 
-  private static Responses withoutErrors(Responses sample, long excess) {
+  static Responses withoutErrors(Responses sample, long excess) {
     long removed = Math.min(excess, sample.errors());
     return new Responses(sample.requests() - removed, sample.errors() - removed);
   }

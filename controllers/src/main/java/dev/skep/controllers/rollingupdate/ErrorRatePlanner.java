@@ -128,7 +128,11 @@ public final class ErrorRatePlanner {
             && (!mayHang || waited.compareTo(responseTimeout(state, service)) >= 0);
     long refused = counts.stream().mapToLong(Update::refused).sum();
     updated = withLostErrors(updated, refused, review);
-    if (due && updated.requests() == 0) {
+    if (spec.defaulted().errorRate()) {
+      // A task without a health check refuses connections while it starts. If no other task takes
+      // the retry, each refusal ends as an error that says nothing about the release.
+      updated = ErrorRateComparison.withoutErrors(updated, refused);
+    } else if (due && updated.requests() == 0) {
       // Retries hide a canary that accepts no connection. They do not count earlier, because a
       // task without a health check also refuses connections while it starts.
       updated =

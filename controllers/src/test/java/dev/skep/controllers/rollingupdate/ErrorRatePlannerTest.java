@@ -7,6 +7,7 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
@@ -118,6 +119,18 @@ class ErrorRatePlannerTest {
     assertThat(plan(Duration.ZERO, refused, "b", refused)).isEqualTo("ErrorRateExceeded");
     assertThat(plan(Duration.ZERO, refused, "b", counts(GOOD, 0, 50)))
         .isEqualTo("ErrorRateAccepted");
+  }
+
+  @Test
+  void defaultCheckIgnoresTheRefusalsOfATaskThatStarts() {
+    fixture.updateService("web", spec -> spec.withReleaseDefaults(ReleaseDefaults.ALL));
+    update(fixture.now());
+    UpdateCountsView retried = counts(Responses.NONE, 0, 50);
+    UpdateCountsView failed = counts(new Responses(50, 50), 0, 50);
+
+    assertThat(plan(Duration.ZERO, retried, "b", retried)).isEqualTo("ErrorRateUnknown");
+    assertThat(plan(Duration.ZERO, failed, "b", failed)).isEqualTo("ErrorRateUnknown");
+    assertThat(plan(Duration.ZERO, failed, "b", counts(BAD, 0, 0))).isEqualTo("ErrorRateExceeded");
   }
 
   @Test

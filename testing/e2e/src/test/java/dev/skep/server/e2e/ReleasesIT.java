@@ -143,7 +143,9 @@ class ReleasesIT {
   }
 
   @Test
-  void releaseThatCrashesLaterFailsItsProbation() {
+  void releaseThatCrashesLaterFailsItsProbation() throws IOException {
+    // A probation blames the release only after the time in which a failed node would be noticed.
+    CLUSTER.get().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
     release("late", "VERSION=2 /bin/skep-echo & sleep 20; exit 1", HEALTH_CHECK).apply().orThrow();
     assertThat(routes.skep("describe", "service", "late_web").stdout()).contains("on probation");
 
@@ -155,6 +157,7 @@ class ReleasesIT {
             () -> routes.skep("stack", "history", "late").stdout().contains("RolledBack"));
 
     awaitVersion("late", 1);
+    CLUSTER.get().setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
   }
 
   @Test
