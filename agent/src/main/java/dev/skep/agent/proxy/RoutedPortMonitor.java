@@ -144,6 +144,7 @@ public final class RoutedPortMonitor {
         int pid = runningPid(statuses.get(task.id()));
         // The advice to change the route's port would break the replicas of a canary's service.
         if (pid > 0
+            && service.earlierPortsOf(task).findAny().isEmpty()
             && task.state() != NodeNetworks.Backend.State.UNREADY
             && task.state() != NodeNetworks.Backend.State.DRAINING
             && task.state() != NodeNetworks.Backend.State.CANARY) {

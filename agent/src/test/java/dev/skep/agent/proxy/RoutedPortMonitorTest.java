@@ -74,7 +74,8 @@ class RoutedPortMonitorTest {
             List.of(ports),
             null,
             null,
-            "");
+            "",
+            List.of());
     Overlay ingress =
         new Overlay(
             new Id(0, 3),

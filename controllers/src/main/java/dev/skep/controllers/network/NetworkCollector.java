@@ -101,7 +101,7 @@ final class NetworkCollector {
           ServiceSpec spec = spec(service.revision());
           spec.addressedNetworks().stream()
               .flatMap(name -> Optional.ofNullable(byName.get(name)).stream())
-              .forEach(overlay -> overlay.service(service, spec));
+              .forEach(overlay -> overlay.service(state, service, spec));
         });
   }
 
@@ -143,7 +143,8 @@ final class NetworkCollector {
               checkedNames,
               updated && names.get(i).equals(Network.INGRESS),
               !updated && names.get(i).equals(Network.INGRESS) && isRejected(task, service));
-      overlay.add(overlay.service(service, currentSpec), task, node, interner.intern(backend));
+      overlay.add(
+          overlay.service(state, service, currentSpec), task, node, interner.intern(backend));
     }
   }
 

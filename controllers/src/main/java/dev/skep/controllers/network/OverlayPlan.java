@@ -7,6 +7,7 @@ import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -121,8 +122,8 @@ final class OverlayPlan {
    * Returns the plan of a service that is attached to the network or still has tasks on it,
    * creating the plan if necessary.
    */
-  ServicePlan service(Service service, ServiceSpec spec) {
-    return plans.computeIfAbsent(service.id(), ignored -> new ServicePlan(service, spec));
+  ServicePlan service(ClusterState state, Service service, ServiceSpec spec) {
+    return plans.computeIfAbsent(service.id(), ignored -> new ServicePlan(state, service, spec));
   }
 
   /** Adds a task to a previously registered service. */

@@ -10,12 +10,14 @@ import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.api.wire.agent.ProxyConfig.TaskPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -34,6 +36,7 @@ final class ServicePlan {
   /** Bounds the names that a node indexes for slots without a task. */
   private static final int MAX_SLOT_NAMES = 1_024;
 
+  private final ClusterState state;
   private final Service service;
   private final ServiceSpec spec;
   private final List<Member> members = new ArrayList<>();
@@ -47,7 +50,8 @@ final class ServicePlan {
    *
    * @param spec the service's current spec, which might no longer include the network
    */
-  ServicePlan(Service service, ServiceSpec spec) {
+  ServicePlan(ClusterState state, Service service, ServiceSpec spec) {
+    this.state = state;
     this.service = service;
     this.spec = spec;
   }
@@ -79,7 +83,8 @@ final class ServicePlan {
                 network.equals(Network.INGRESS) ? routedPorts() : List.of(),
                 network.equals(Network.INGRESS) ? watchedUpdate() : null,
                 network.equals(Network.INGRESS) || service.isRemoving() ? null : slotNames(),
-                Stack.nameIn(spec.labels())));
+                Stack.nameIn(spec.labels()),
+                network.equals(Network.INGRESS) ? earlierPorts() : List.of()));
   }
 
   /** Records a task that waits for a node. Its slot can be above the number of replicas. */
@@ -145,6 +150,15 @@ final class ServicePlan {
         .map(Route::port)
         .distinct()
         .sorted()
+        .toList();
+  }
+
+  private List<TaskPort> earlierPorts() {
+    return spec.routes().stream()
+        .filter(Route::forwards)
+        .flatMap(route -> EarlierPorts.of(state, service.id(), route).stream())
+        .filter(it -> state.task(it.task()).filter(Task::holdsAddresses).isPresent())
+        .distinct()
         .toList();
   }
 

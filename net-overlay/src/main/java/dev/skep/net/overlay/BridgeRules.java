@@ -114,9 +114,16 @@ final class BridgeRules {
     List<String> routed =
         services.stream()
             .flatMap(service ->
-                service.routedPorts().stream()
-                    .flatMap(port ->
-                        service.tasks().stream().map(task -> task.address() + " . " + port)))
+                Stream.concat(
+                    service.routedPorts().stream()
+                        .flatMap(port ->
+                            service.tasks().stream().map(task -> task.address() + " . " + port)),
+                    service.tasks().stream()
+                        .flatMap(task ->
+                            service
+                                .earlierPortsOf(task)
+                                .map(port -> task.address() + " . " + port))))
+            .distinct()
             .toList();
     // These rules also cover a container whose own addresses are not known yet.
     String others =

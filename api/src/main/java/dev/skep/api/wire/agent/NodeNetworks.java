@@ -7,6 +7,7 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import java.util.List;
@@ -195,6 +196,8 @@ public record NodeNetworks(
    *     on the ingress network
    * @param slots the hostnames of the service's slots, or null if they have none
    * @param stack the name of the service's stack, or empty if it has none
+   * @param earlierPorts the other ports to which the proxy may connect while an update changes a
+   *     route's port
    */
   @Withers
   public record Service(
@@ -207,13 +210,15 @@ public record NodeNetworks(
       List<Integer> routedPorts,
       @Nullable WatchedUpdate update,
       @Nullable SlotNames slots,
-      String stack)
+      String stack,
+      List<ProxyConfig.TaskPort> earlierPorts)
       implements NetworkStateLine, NodeNetworksServiceBuilder.With {
     public Service {
       aliases = List.copyOf(aliases);
       ports = List.copyOf(ports);
       tasks = List.copyOf(tasks);
       routedPorts = List.copyOf(routedPorts);
+      earlierPorts = Immutable.list(earlierPorts);
     }
 
     /** Creates a service that has no routes. */
@@ -224,7 +229,14 @@ public record NodeNetworks(
         @Nullable Ipv4 address,
         List<IngressPort> ports,
         List<Backend> tasks) {
-      this(id, name, aliases, address, ports, tasks, List.of(), null, null, "");
+      this(id, name, aliases, address, ports, tasks, List.of(), null, null, "", List.of());
+    }
+
+    /** Returns the ports on which a task still serves routes whose port has changed. */
+    public Stream<Integer> earlierPortsOf(Backend task) {
+      return earlierPorts.stream()
+          .filter(it -> it.task().equals(task.id()))
+          .map(ProxyConfig.TaskPort::port);
     }
 
     /** Returns whether this is the proxy, even if it is being removed and has released its name. */

@@ -1,7 +1,6 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.Id;
 import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Cluster;
@@ -11,7 +10,6 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -24,9 +22,8 @@ import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
-import dev.skep.api.wire.agent.ProxyConfig.TaskPort;
 import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
-import dev.skep.controllers.slots.RolloutAttempts;
+import dev.skep.controllers.network.EarlierPorts;
 import dev.skep.server.cluster.pki.TemporaryCertificate;
 import dev.skep.server.cluster.store.Decryptor;
 import java.security.MessageDigest;
@@ -39,11 +36,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -229,39 +224,7 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
         entry.route(),
         users,
         checksUpdates,
-        earlierPorts(state, entry));
-  }
-
-  /**
-   * Uses the previous spec, because the revision of a task can predate a correction of the port
-   * that replaced no task.
-   */
-  private static List<TaskPort> earlierPorts(ClusterState state, ServiceRoute entry) {
-    ServiceSpec current = state.spec(entry.service()).orElseThrow();
-    return state
-        .service(entry.service())
-        .map(Service::previousRevision)
-        .flatMap(state::serviceRevision)
-        .map(ServiceRevision::spec)
-        .stream()
-        .flatMap(previous ->
-            previous.routes().stream()
-                .filter(old -> old.port() != entry.route().port() && old.forwards())
-                .filter(old -> old.name().equals(entry.route().name()))
-                .filter(_ -> !previous.hasSameTaskConfig(current))
-                .flatMap(old ->
-                    tasksWith(state, entry.service(), previous)
-                        .map(task -> new TaskPort(task, old.port()))))
-        .toList();
-  }
-
-  private static Stream<Id> tasksWith(ClusterState state, Id service, ServiceSpec spec) {
-    Set<Id> revisions = RolloutAttempts.equivalentRevisions(state, service, spec);
-    return state
-        .tasksOfService(service)
-        .filter(task -> revisions.contains(task.revision()))
-        .map(Task::id)
-        .sorted();
+        EarlierPorts.of(state, entry.service(), entry.route()));
   }
 
   private static PasswordFile users(PayloadVersion version, Decryptor decryptor) {
