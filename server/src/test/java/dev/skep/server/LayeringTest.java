@@ -188,20 +188,25 @@ class LayeringTest {
         "dev.skep.controllers.slots",
         "dev.skep.api..",
         "dev.skep.controllers",
+        "dev.skep.controllers.disruption",
         "dev.skep.controllers.placement");
     assertDependsOnlyOn(
         "dev.skep.controllers.health",
         "dev.skep.api..",
+        "dev.skep.controllers.disruption",
         "dev.skep.controllers.slots",
         "dev.skep.controllers.placement");
+    assertDependsOnlyOn(
+        "dev.skep.controllers.disruption", "dev.skep.api..", "dev.skep.controllers.placement");
     assertDependsOnlyOn("dev.skep.controllers.placement", "dev.skep.api..", "dev.skep.controllers");
   }
 
   @Test
-  void admissionDependsOnlyOnApiSlotsAndHealth() {
+  void admissionDependsOnlyOnApiAndSharedRules() {
     assertDependsOnlyOn(
         "dev.skep.admission",
         "dev.skep.api..",
+        "dev.skep.controllers.disruption",
         "dev.skep.controllers.slots",
         "dev.skep.controllers.health");
   }

@@ -18,10 +18,13 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.disruption.StopCause;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.health.Switchover;
 import dev.skep.controllers.slots.DisruptionBudget;
-import dev.skep.controllers.slots.PlacedTask;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -63,8 +66,11 @@ public final class PinnedTaskWarnings {
           tx,
           state
               .tasksOnNode(before.id())
-              .filter(task -> PlacedTask.of(task, state).finishesFirst())
-              .map(task -> unfinishedWarning(state, task)));
+              .flatMap(task ->
+                  StopRules.decide(state, new StopCause.Drain(after), task)
+                          instanceof StopDecision.AfterCompletion(Duration timeout)
+                      ? Stream.of(unfinishedWarning(state, task, timeout))
+                      : Stream.empty()));
     }
   }
 
@@ -127,11 +133,11 @@ public final class PinnedTaskWarnings {
         .filter(node -> node.availability() == Node.Availability.DRAIN && !node.isDown());
   }
 
-  private static String unfinishedWarning(ClusterState state, Task task) {
+  private static String unfinishedWarning(ClusterState state, Task task, Duration timeout) {
     return "task %s has not finished; it keeps running for up to %s (the cluster's drainTimeout), and is then stopped"
         .formatted(
             task.shortName(state.spec(task.service()).orElseThrow().name()),
-            ComposeValues.duration(state.settings().effectiveDrainTimeout()));
+            ComposeValues.duration(timeout));
   }
 
   private static String drainWarning(ClusterState state, Task task, Volume volume) {

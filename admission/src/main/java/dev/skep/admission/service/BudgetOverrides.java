@@ -11,7 +11,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
-import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.disruption.BudgetLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -57,7 +57,7 @@ public final class BudgetOverrides {
     return switch (change.kind()) {
       case SERVICE ->
           state.serviceByName(change.name()).stream()
-              .filter(it -> !BudgetOverride.covers(it) && DisruptionBudget.covers(state, it.id()))
+              .filter(it -> !BudgetOverride.covers(it) && BudgetLimit.covers(state, it.id()))
               .filter(it -> ServiceWriter.isRolloutIncomplete(state, it));
       case NODE ->
           state.nodesById().stream()
@@ -67,8 +67,8 @@ public final class BudgetOverrides {
               .filter(it ->
                   state
                       .tasksOnNode(it.id())
-                      .anyMatch(task ->
-                          task.shouldRun() && DisruptionBudget.covers(state, task.service())));
+                      .anyMatch(
+                          task -> task.shouldRun() && BudgetLimit.covers(state, task.service())));
       default -> Stream.empty();
     };
   }

@@ -24,6 +24,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupTargets;
+import dev.skep.controllers.disruption.StopCause;
 import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.VolumeDisruption;
 import java.time.Duration;
@@ -232,9 +233,7 @@ public final class BackupAdmission {
             .allMatch(volume -> !volume.blocksTasks() && node.id().equals(volume.node()))) {
       BudgetClaim claim = new BudgetClaim(state, request.receivedAt());
       List<Task> tasks = VolumeDisruption.stoppedTasks(state, node.id(), names);
-      if (backup.get().runIgnoringBudgets().isPresent()) {
-        claim.stop(tasks);
-      } else if (claim.tryStop(tasks).isPresent()) {
+      if (claim.tryStop(StopCause.Backup.of(backup.get()), tasks).isPresent()) {
         return tx.build();
       }
       BudgetAdmission.claim(tx, claim);

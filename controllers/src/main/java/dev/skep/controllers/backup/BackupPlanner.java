@@ -25,6 +25,7 @@ import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.CommandStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupStep.Source;
+import dev.skep.controllers.disruption.StopCause;
 import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.placement.PlacementCheck;
@@ -326,8 +327,7 @@ public final class BackupPlanner {
 
   private Optional<String> findBudgetBlock(List<Task> members) {
     return new BudgetClaim(state)
-        .tryStop(members)
-        .filter(_ -> backup.runIgnoringBudgets().isEmpty())
+        .tryStop(StopCause.Backup.of(backup), members)
         .map(reason ->
             "%s; to interrupt the tasks anyway, run 'skep backup run --ignore-budget %s'"
                 .formatted(reason.message(), backup.meta().name()));

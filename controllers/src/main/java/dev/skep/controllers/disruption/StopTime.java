@@ -16,6 +16,12 @@ public final class StopTime {
   /** The least time for which a replacement waits. The value is the same as in Swarm. */
   public static final Duration MIN_WAIT = Duration.ofMinutes(1);
 
+  /**
+   * The longest wait before a stop that a host's shutdown or an operation on a volume needs. The
+   * host waits only for two minutes, and the volume's other users are stopped in the meantime.
+   */
+  public static final Duration URGENT = Duration.ofSeconds(30);
+
   /** Time for a node to learn of a stop, to kill the container, and to report that. */
   private static final Duration MARGIN = Duration.ofSeconds(30);
 

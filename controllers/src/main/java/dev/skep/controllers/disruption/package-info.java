@@ -1,4 +1,4 @@
-/** The rules for stopping tasks that several controllers share. */
+/** Decides when a task stops, and how long that may take (docs/internals/stops.md). */
 @NullMarked
 package dev.skep.controllers.disruption;
 

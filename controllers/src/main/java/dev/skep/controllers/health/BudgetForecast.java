@@ -4,7 +4,6 @@ import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
-import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -13,10 +12,12 @@ import dev.skep.api.state.HostPathPins;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.disruption.StopCause;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.BudgetMember;
 import dev.skep.controllers.slots.DisruptionBudget;
-import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.SlotId;
@@ -91,11 +92,8 @@ public final class BudgetForecast {
   private List<Task> stoppedToMove(Node node, Task task, List<Task> stoppedEarlier) {
     List<Volume> volumes = VolumeUse.bindings(state, task);
     if (volumes.isEmpty()) {
-      Service service = state.service(task.service()).orElseThrow();
-      return EffectivePolicy.of(
-                      state.spec(service.id()).orElseThrow(), service.update(), Stream.of(task))
-                  .order()
-              == ServiceSpec.UpdatePolicy.Order.START_FIRST
+      return StopRules.decide(state, new StopCause.Drain(node), task)
+              instanceof StopDecision.AfterReplacement
           ? List.of()
           : List.of(task);
     }

@@ -1,15 +1,14 @@
 package dev.skep.controllers.rollingupdate;
 
-import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
-import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopCause;
 import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.BudgetMember;
 import dev.skep.controllers.slots.DisruptionBudget;
@@ -73,13 +72,8 @@ final class UpdateBudget {
   }
 
   /** Returns whether the tasks may stop together, and counts their stop if so. */
-  boolean tryStop(List<PlacedTask> placed) {
-    List<Task> tasks = placed.stream().map(PlacedTask::task).toList();
-    if (budget.isEmpty() || BudgetOverride.covers(service)) {
-      claim.stop(tasks);
-      return true;
-    }
-    Optional<Reason> reason = claim.tryStop(tasks);
+  boolean tryStop(StopCause cause, List<PlacedTask> placed) {
+    Optional<Reason> reason = claim.tryStop(cause, placed.stream().map(PlacedTask::task).toList());
     blocked = blocked.or(() -> reason);
     return reason.isEmpty();
   }

@@ -16,6 +16,9 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopCause;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.PlacedTask;
@@ -312,7 +315,7 @@ final class UpdateSteps {
 
   private void shutDownSuperseded(Rollout rollout) {
     for (PlacedTask placed : rollout.supersededTasks(state, this::awaitsNode, now)) {
-      if (budget.tryStop(List.of(placed))) {
+      if (budget.tryStop(new StopCause.Rollout(service, Order.START_FIRST), List.of(placed))) {
         shutDown(List.of(placed));
       }
     }
@@ -448,18 +451,19 @@ final class UpdateSteps {
 
   /** Replaces a slot's task, and returns false if the disruption budget does not allow it. */
   private boolean tryReplace(Slot slot, UpdatePolicy policy) {
+    StopCause cause = new StopCause.Rollout(service, policy.order());
     List<PlacedTask> kept =
-        policy.order() == Order.START_FIRST
-            ? slot.desiredTasks().reversed().stream()
-                .filter(placed ->
-                    placed.task().state() == TaskState.RUNNING && !placed.needsReplacement())
-                .sorted(Comparator.comparing(placed -> placed.task().status().awaitsReadiness()))
-                .limit(1)
-                .toList()
-            : List.of();
+        slot.desiredTasks().reversed().stream()
+            .filter(placed -> !placed.needsReplacement())
+            .filter(placed ->
+                StopRules.decide(state, cause, placed.task())
+                    instanceof StopDecision.AfterReplacement)
+            .sorted(Comparator.comparing(placed -> placed.task().status().awaitsReadiness()))
+            .limit(1)
+            .toList();
     List<PlacedTask> stopped =
         slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList();
-    if (budget.holds(slot) || !budget.tryStop(stopped)) {
+    if (budget.holds(slot) || !budget.tryStop(cause, stopped)) {
       return false;
     }
     shutDown(stopped);

@@ -29,7 +29,7 @@ import dev.skep.controllers.service.ReplicatedServiceController;
 import dev.skep.controllers.service.TriggeredJobController;
 import dev.skep.controllers.stack.StackExpiryController;
 import dev.skep.controllers.stack.StackRevisionController;
-import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.EvictionController;
 import dev.skep.controllers.task.FailoverController;
 import dev.skep.controllers.task.RebalanceController;
 import dev.skep.controllers.task.RestartController;
@@ -71,7 +71,7 @@ public final class StandardControllers {
         new FloatingAddressController(),
         new AllocationController(),
         new SchedulerController(),
-        new ConstraintEnforcementController(),
+        new EvictionController(),
         new StartDeadlineController(timeouts),
         new RebalanceController(timeouts),
         new VolumeAdoptionController(),

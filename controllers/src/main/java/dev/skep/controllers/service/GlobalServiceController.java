@@ -16,7 +16,6 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.NodeEligibility;
-import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -132,12 +131,7 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
       } else if (!eligibility.canKeepTask(node)
           && !outlastsOutage(view, slot, node)
           && !(matchesNoNode && outlastsNewRule(view, slot, node))) {
-        // The restart controller stops one-time work, after it has had time to finish.
-        // A task with a disruption budget is evicted from a drained node.
-        if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()
-            && slot.desiredTasks().stream().noneMatch(PlacedTask::awaitsHandover)
-            && !(eligibility.matches(node)
-                && slot.desiredTasks().stream().anyMatch(PlacedTask::outlastsDrain))) {
+        if (!view.lingering().contains(slot.key())) {
           ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);
         }
       } else {

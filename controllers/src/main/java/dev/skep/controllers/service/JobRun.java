@@ -62,11 +62,9 @@ record JobRun(ServiceSlots slots) {
                 ? new PlacedTask(
                     placed.task().withDesired(TaskState.REMOVE),
                     placed.node(),
-                    false,
-                    false,
                     placed.volume(),
                     placed.hostPath(),
-                    false)
+                    placed.stop())
                 : placed)
         .toList();
   }

@@ -7,6 +7,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopCause;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -74,6 +75,15 @@ public final class BudgetClaim {
       stop(tasks);
     }
     return blocked;
+  }
+
+  /** Like {@link #tryStop(Collection)}, but always adds the tasks if the cause ignores budgets. */
+  public Optional<Reason> tryStop(StopCause cause, Collection<Task> tasks) {
+    if (!cause.ignoresBudget()) {
+      return tryStop(tasks);
+    }
+    stop(tasks);
+    return Optional.empty();
   }
 
   /** Adds tasks that stop regardless of their budgets. */

@@ -12,10 +12,8 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.OneTimeWork;
-import dev.skep.api.state.VolumeSharing;
-import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
+import dev.skep.controllers.disruption.BudgetLimit;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.BudgetMember.Status;
 import java.time.Duration;
@@ -27,7 +25,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -69,7 +66,10 @@ public final class DisruptionBudget {
             .toList();
     // The limits differ only if a part of the group was rolled back or applied.
     this.maxUnavailable =
-        services.stream().flatMapToInt(it -> limitOf(state, it).stream()).min().orElseThrow();
+        services.stream()
+            .flatMapToInt(it -> BudgetLimit.of(state, it).stream())
+            .min()
+            .orElseThrow();
     for (Service each : services) {
       slotsOf(each)
           .map(slot -> new BudgetMember(each, slot))
@@ -83,49 +83,18 @@ public final class DisruptionBudget {
   public static Optional<DisruptionBudget> of(ClusterState state, Id service) {
     return state
         .service(service)
-        .filter(_ -> covers(state, service))
+        .filter(_ -> BudgetLimit.covers(state, service))
         .map(it -> new DisruptionBudget(state, it));
-  }
-
-  /** Returns whether a service has a budget, without evaluating its members. */
-  public static boolean covers(ClusterState state, Id service) {
-    return state.service(service).filter(it -> limitOf(state, it).isPresent()).isPresent();
   }
 
   /** Returns the desired tasks on a node whose services have a budget, sorted by ID. */
   public static List<Task> tasksOn(ClusterState state, Id node) {
     return state
         .tasksOnNode(node)
-        .filter(task -> task.shouldRun() && task.occupiesNode() && covers(state, task.service()))
+        .filter(task ->
+            task.shouldRun() && task.occupiesNode() && BudgetLimit.covers(state, task.service()))
         .sorted(Comparator.comparing(Task::id))
         .toList();
-  }
-
-  /** By default, replicas with their own volumes are limited to the parallelism of updates. */
-  private static OptionalInt limitOf(ClusterState state, Service service) {
-    ServiceSpec spec = state.serviceRevision(service.revision()).orElseThrow().spec();
-    long replicas = spec.replicas().orElse(0);
-    if ((spec.disruption() == null && (replicas < 2 || !hasOwnData(spec)))
-        || service.isRemoving()
-        || OneTimeWork.isPerformedBy(state, service.id())) {
-      return OptionalInt.empty();
-    }
-    if (spec.disruption() != null) {
-      return OptionalInt.of(spec.disruption().maxUnavailable());
-    }
-    int update = spec.update().parallelism();
-    int current = spec.policyFor(service.update()).parallelism();
-    int limit = Math.max(update, current);
-    return update == 0 || current == 0 || limit >= replicas
-        ? OptionalInt.empty()
-        : OptionalInt.of(limit);
-  }
-
-  /** Replicas that also share a volume must stop together to move, which a budget would forbid. */
-  private static boolean hasOwnData(ServiceSpec spec) {
-    return VolumeUse.hasExclusiveVolumes(spec)
-        && !(spec.sharesVolumes()
-            && VolumeSharing.candidates(spec).stream().anyMatch(VolumeUse::writable));
   }
 
   static Stream<Service> servicesSharing(ClusterState state, Service service) {
@@ -135,7 +104,7 @@ public final class DisruptionBudget {
         .filter(spec -> DisruptionSpec.groupKey(spec).isPresent())
         .map(state::disruptionGroup)
         .orElseGet(() -> Stream.of(service))
-        .filter(it -> covers(state, it.id()));
+        .filter(it -> BudgetLimit.covers(state, it.id()));
   }
 
   private Stream<Slot> slotsOf(Service service) {
@@ -177,7 +146,7 @@ public final class DisruptionBudget {
     return switch (change) {
       case Change.Updated(Task before, Task after)
           when (before.isServing() != after.isServing() || before.desired() != after.desired())
-              && covers(state, after.service()) ->
+              && BudgetLimit.covers(state, after.service()) ->
           idsSharing(state, state.service(after.service()).stream());
       case Change.Updated(Node before, Node after)
           when before.status().state() != after.status().state()

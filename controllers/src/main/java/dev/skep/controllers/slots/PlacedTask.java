@@ -1,96 +1,63 @@
 package dev.skep.controllers.slots;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.HostPathUse;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HostPathPins;
-import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.volume.Switchovers;
-import dev.skep.controllers.placement.AddressHandover;
+import dev.skep.controllers.disruption.StopCause;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
+import dev.skep.controllers.disruption.VolumeStatus;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A task and its assigned node.
  *
  * @param task the task
  * @param node the task's node; empty if the task is unassigned or its node left the cluster
- * @param outlastsDrain whether the task keeps running on its drained node until an eviction has
- *     replaced it. This applies to the running tasks of replicated {@code start-first} services
- *     that pin no volume, and to those with a {@link DisruptionBudget}.
- * @param awaitsHandover whether the task keeps running on its drained node until the switchover of
- *     its volumes stops it, or is a proxy that keeps running until the node's floating addresses
- *     have moved
  * @param volume the binding that confines the task; empty if there is none, or if the task is
  *     unassigned or has terminated
  * @param hostPath the use of a host path that confines the task to its present node; empty if there
  *     is none, or if the task is unassigned or has terminated
- * @param finishesFirst whether the task performs {@linkplain OneTimeWork one-time work} that may
- *     have begun on a node that is not lost. Only the restart controller evicts it, after the drain
- *     timeout.
+ * @param stop when the task stops because its node is drained or shuts down, or because its volume
+ *     displaces it; empty if it can stay
  */
 public record PlacedTask(
     Task task,
     Optional<Node> node,
-    boolean outlastsDrain,
-    boolean awaitsHandover,
     Optional<VolumeStatus> volume,
     Optional<HostPathUse> hostPath,
-    boolean finishesFirst) {
+    Optional<StopDecision> stop) {
 
   /** Returns the task together with its node in the given state. */
   public static PlacedTask of(Task task, ClusterState state) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
-    boolean runsOnDrainedNode =
-        node.isPresent()
-            && node.get().isDrained()
-            && !node.get().isDown()
-            && task.state() == TaskState.RUNNING;
     Optional<VolumeStatus> volume = VolumeStatus.of(task, state);
     Optional<HostPathUse> hostPath =
         task.occupiesNode()
             ? HostPathPins.find(state, task).filter(pin -> pin.node().equals(task.node()))
             : Optional.empty();
-    // The replacement of a pinned task cannot start on another node.
-    boolean outlastsDrain =
-        runsOnDrainedNode && volume.isEmpty() && hostPath.isEmpty() && startsFirst(task, state);
-    boolean finishesFirst =
-        task.shouldRun()
-            && task.desired() != TaskState.READY
-            && task.occupiesNode()
-            && node.filter(found -> !found.isDown()).isPresent()
-            && volume
-                .map(status -> status.volume().node())
-                .filter(bound -> !bound.equals(task.node()))
-                .isEmpty()
-            && OneTimeWork.isPerformedBy(state, task.service());
-    boolean awaitsHandover =
-        (runsOnDrainedNode && Switchovers.keepsRunning(state, task, node.get()))
-            || (node.isPresent() && AddressHandover.keepsRunning(state, task, node.get()));
-    // A shutdown cannot wait, and an operation on a volume has already claimed the budget.
-    outlastsDrain |=
-        runsOnDrainedNode
-            && !node.get().isShuttingDown()
-            && !awaitsHandover
-            && volume.filter(VolumeStatus::displaced).isEmpty()
-            && DisruptionBudget.covers(state, task.service());
-    return new PlacedTask(
-        task,
-        node,
-        outlastsDrain && !finishesFirst,
-        awaitsHandover,
-        volume,
-        hostPath,
-        finishesFirst);
+    Optional<StopDecision> stop =
+        node.flatMap(it -> StopCause.of(it, volume)).map(it -> StopRules.decide(state, it, task));
+    return new PlacedTask(task, node, volume, hostPath, stop);
+  }
+
+  /** Returns why the task has to leave its node, if it does. */
+  public StopCause stopCause() {
+    return node.flatMap(it -> StopCause.of(it, volume)).orElseGet(StopCause.Misplacement::new);
+  }
+
+  /**
+   * Returns whether the task runs on its drained node until a replacement or its budget lets it go.
+   */
+  public boolean outlastsDrain() {
+    return stop.filter(it ->
+            it instanceof StopDecision.AfterReplacement || it instanceof StopDecision.WithinBudget)
+        .isPresent();
   }
 
   /** Returns how long hooks can delay the stop signal of a task that is stopping, or else zero. */
@@ -101,17 +68,6 @@ public record PlacedTask(
             .serviceRevision(task.revision())
             .map(it -> LifecycleHook.totalTimeout(it.spec().task().container().preStop()))
             .orElse(Duration.ZERO);
-  }
-
-  private static boolean startsFirst(Task task, ClusterState state) {
-    Id service = task.service();
-    @Nullable UpdateStatus update = state.service(service).map(Service::update).orElse(null);
-    return state
-        .spec(service)
-        .filter(spec -> spec.replicas().isPresent())
-        .filter(
-            spec -> EffectivePolicy.of(spec, update, Stream.of(task)).order() == Order.START_FIRST)
-        .isPresent();
   }
 
   /**
@@ -183,24 +139,18 @@ public record PlacedTask(
 
   /**
    * Returns whether the task is desired but has terminated, is on a lost node to which it is not
-   * pinned, is on a drained node and must stop immediately, or must follow its volume. A task that
-   * {@link #finishesFirst} needs none yet.
+   * pinned, or must stop at once.
    */
   public boolean needsReplacement() {
-    return task.shouldRun()
-        && !finishesFirst
-        && (task.state().isTerminal()
-            || canLeaveLostNode()
-            || (mustStopForDrain() && !awaitsHandover)
-            || isDisplaced());
+    return task.shouldRun() && (task.state().isTerminal() || canLeaveLostNode() || mustStopNow());
   }
 
   private boolean canLeaveLostNode() {
     return isOnLostNode() && !isOnVolumeNode();
   }
 
-  private boolean mustStopForDrain() {
-    return isOnDrainedNode() && !outlastsDrain;
+  private boolean mustStopNow() {
+    return stop.filter(StopDecision.Now.class::isInstance).isPresent();
   }
 
   /**

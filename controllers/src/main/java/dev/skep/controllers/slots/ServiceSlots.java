@@ -13,6 +13,9 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.SlotKey;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
+import dev.skep.controllers.placement.NodeEligibility;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +34,8 @@ import java.util.stream.Collectors;
  * @param gate the dependency gate for new tasks
  * @param fenced whether new tasks must wait because the service is a singleton and another task
  *     might hold a lease
+ * @param lingering the slots on ineligible nodes whose tasks are evicted instead of being stopped
+ *     at once
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param workingRevision the revision for new slots while a failed pull has stopped the update;
  *     otherwise empty
@@ -53,6 +58,7 @@ public record ServiceSlots(
     RolloutAttempts attempts,
     DependencyGate gate,
     boolean fenced,
+    Set<SlotKey> lingering,
     boolean oneTime,
     Optional<Id> workingRevision,
     Optional<ServiceRevision> heldRevision,
@@ -100,6 +106,7 @@ public record ServiceSlots(
         attempts,
         gate,
         SingletonFence.mustWait(service.id(), spec, state),
+        global ? lingering(state, spec, slots) : Set.of(),
         OneTimeWork.isPerformedBy(state, service.id()),
         workingRevision(state, service, slots, attempts),
         isHeldBack(service, gate) ? heldRevision(state, service, spec) : Optional.empty(),
@@ -274,6 +281,7 @@ public record ServiceSlots(
         attempts,
         gate,
         fenced,
+        lingering,
         oneTime,
         workingRevision,
         heldRevision,
@@ -282,5 +290,29 @@ public record ServiceSlots(
         waitReason,
         revision,
         taskIds);
+  }
+
+  private static Set<SlotKey> lingering(ClusterState state, ServiceSpec spec, List<Slot> slots) {
+    NodeEligibility eligibility = NodeEligibility.of(spec);
+    return slots.stream()
+        .filter(
+            slot -> slot.desiredTasks().stream().anyMatch(it -> lingers(state, eligibility, it)))
+        .map(Slot::key)
+        .collect(Collectors.toSet());
+  }
+
+  /** A node that no longer matches is no member of the service's budget either. */
+  private static boolean lingers(
+      ClusterState state, NodeEligibility eligibility, PlacedTask placed) {
+    return placed
+        .node()
+        .filter(node -> !eligibility.canKeepTask(node))
+        .filter(node ->
+            switch (StopRules.decide(state, placed.stopCause(), placed.task())) {
+              case StopDecision.Now _ -> false;
+              case StopDecision.WithinBudget _ -> eligibility.matches(node);
+              default -> true;
+            })
+        .isPresent();
   }
 }

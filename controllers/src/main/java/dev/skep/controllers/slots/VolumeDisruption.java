@@ -1,7 +1,6 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
@@ -10,6 +9,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.Relocation;
+import dev.skep.controllers.disruption.StopCause;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,8 +39,7 @@ public final class VolumeDisruption {
   }
 
   /**
-   * Adds the tasks of a move to a claim if they may stop now. The override of a drain also applies
-   * to the moves off its node.
+   * Adds the tasks of a move to a claim if they may stop now.
    *
    * @param volumes the volumes of one move, of which there is at least one
    * @return empty if the tasks were added, and otherwise why the move must wait
@@ -51,14 +50,9 @@ public final class VolumeDisruption {
     Volume.Move move = Relocation.of(first).orElseThrow().move();
     Id source = Objects.requireNonNull(first.node());
     List<Task> tasks = stoppedTasks(state, source, volumes.stream().map(Volume::name).toList());
-    if (BudgetOverride.covers(first.meta(), move.attempt())
-        || state.node(source).filter(BudgetOverride::covers).isPresent()) {
-      claim.stop(tasks);
-      return Optional.empty();
-    }
     String target = state.node(move.target()).map(node -> node.meta().name()).orElse("");
     return claim
-        .tryStop(tasks)
+        .tryStop(StopCause.Move.of(state, first), tasks)
         .map(ReasonCode.MOVE_AWAITS_BUDGET.of(first.name(), target)::causedBy);
   }
 

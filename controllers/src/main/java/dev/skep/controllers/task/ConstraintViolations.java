@@ -11,6 +11,8 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NodeReservations;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.placement.PlacementModel;
@@ -50,9 +52,14 @@ final class ConstraintViolations {
               ? EvictionReason.NODE_SHUTTING_DOWN
               : EvictionReason.NODE_DRAINED);
     }
-    if (placed.finishesFirst()) {
-      return Optional.empty();
-    } else if (isMisplaced(placed)) {
+    return findViolation(placed)
+        .filter(_ ->
+            !(StopRules.decide(state, placed.stopCause(), placed.task())
+                instanceof StopDecision.AfterCompletion));
+  }
+
+  private Optional<EvictionReason> findViolation(PlacedTask placed) {
+    if (isMisplaced(placed)) {
       return Optional.of(EvictionReason.CONSTRAINTS_NOT_MET);
     }
     return placed

@@ -1,8 +1,6 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.model.EventReason;
-import dev.skep.api.model.Node;
-import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -10,16 +8,15 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.disruption.StopDecision;
 import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.EvictionReason;
-import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The eviction of one task from its node.
@@ -27,8 +24,10 @@ import java.util.stream.Stream;
  * @param slot the task's slot
  * @param evicted the task to evict, which is desired and assigned to a node
  * @param reason the reason for the eviction
+ * @param decision when the task stops
  */
-public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason) {
+public record Eviction(
+    SlotView slot, PlacedTask evicted, EvictionReason reason, StopDecision decision) {
   /**
    * Maximum time that a replacement which is still starting delays the service's other {@code
    * stop-first} evictions.
@@ -40,12 +39,6 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    * that its other tasks keep running.
    */
   public static final int MAX_CONCURRENT_PER_SERVICE = 10;
-
-  /**
-   * Maximum time that a host's shutdown waits for the replacement of a {@code start-first} task. It
-   * leaves most of the time that the host waits in total for stopping the task.
-   */
-  public static final Duration SHUTDOWN_OVERLAP = Duration.ofSeconds(30);
 
   /**
    * Delay between evictions from a slot. The maximum ensures that required evictions finish in
@@ -82,11 +75,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
     boolean unschedulable =
         slot.waitReason().isPresent()
             && slot.newestDesired().filter(newest -> newest.task().node() == null).isPresent();
-    return evicted
-        .node()
-        .filter(Node::isShuttingDown)
-        .map(node -> node.status().departure())
-        .map(shutdown -> unschedulable ? Instant.EPOCH : shutdown.since().plus(SHUTDOWN_OVERLAP));
+    return evicted.stopCause().deadline().map(deadline -> unschedulable ? Instant.EPOCH : deadline);
   }
 
   boolean isDrain() {
@@ -108,13 +97,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
   }
 
   private boolean canOverlap() {
-    return evicted.task().slotNode() == null
-        && evicted.hostPath().isEmpty()
-        && evicted.volume().isEmpty()
-        && EffectivePolicy.of(slot.spec(), slot.service().update(), Stream.of(evicted.task()))
-                .order()
-            == Order.START_FIRST
-        && evicted.task().state() == TaskState.RUNNING;
+    return decision instanceof StopDecision.AfterReplacement;
   }
 
   /** Returns the mutations that begin the eviction. */

@@ -1,7 +1,6 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
@@ -48,7 +47,7 @@ final class EvictionWaits {
 
   /** Returns whether this class sets and clears a task's wait reason. */
   static boolean owns(Reason reason) {
-    return reason.is(ReasonCode.EVICTION_AWAITS_BUDGET);
+    return reason.is(ReasonCode.EVICTION_AWAITS_BUDGET) || reason.is(ReasonCode.EVICTION_DEFERRED);
   }
 
   /** Returns the tasks with such a reason, unless the restart controller is about to replace it. */
@@ -66,19 +65,20 @@ final class EvictionWaits {
         && claim.budgetOf(service.id()).isPresent();
   }
 
+  /** Sets the wait reason of a task whose eviction waits for its work. */
+  void defer(Task task, Reason reason) {
+    reasons.put(task.id(), Optional.of(reason));
+  }
+
   /** Returns whether the evicted task may stop now. If not, it gets a wait reason. */
   boolean tryStop(Eviction eviction) {
     Task task = eviction.evicted().task();
     Node node = eviction.evicted().node().orElseThrow();
     reasons.remove(task.id());
-    if (BudgetOverride.covers(node)) {
-      claim.stop(List.of(task));
-      return true;
-    }
     if (isConfined(eviction.evicted())) {
       reserveMovableMembers();
     }
-    Optional<Reason> blocked = claim.tryStop(List.of(task));
+    Optional<Reason> blocked = claim.tryStop(eviction.evicted().stopCause(), List.of(task));
     if (blocked.isPresent()) {
       Reason wait =
           eviction.isDrain()
@@ -111,7 +111,11 @@ final class EvictionWaits {
 
   /** Returns the plan with the claim for its stops, and with the changed wait reasons. */
   Plan addTo(Plan plan) {
-    Optional<Reason> first = reasons.values().stream().flatMap(Optional::stream).findFirst();
+    Optional<Reason> first =
+        reasons.values().stream()
+            .flatMap(Optional::stream)
+            .filter(it -> it.is(ReasonCode.EVICTION_AWAITS_BUDGET))
+            .findFirst();
     Stream<Mutation> events =
         first.filter(_ -> !wasWaiting).stream()
             .map(reason ->

@@ -1,6 +1,5 @@
 package dev.skep.controllers.task;
 
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.slots.PlacedTask;
@@ -38,12 +37,7 @@ final class LastReplica {
                     && task.slotKey().compareTo(other.task().slotKey()) < 0);
     boolean hasSuccessor =
         otherSlots(state, task).anyMatch(other -> state.waitReason(other.id()).isEmpty());
-    return placed
-        .node()
-        .filter(_ -> isLast && hasSuccessor)
-        .map(Node::status)
-        .map(Node.Status::departure)
-        .map(shutdown -> shutdown.since().plus(Eviction.SHUTDOWN_OVERLAP));
+    return placed.stopCause().deadline().filter(_ -> isLast && hasSuccessor);
   }
 
   private static Stream<Task> otherSlots(ClusterState state, Task task) {

@@ -8,6 +8,9 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
+import dev.skep.controllers.disruption.StopCause;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementModel;
 import dev.skep.controllers.placement.PlacementModel.Verdict;
@@ -95,11 +98,11 @@ final class RebalancePlanner {
       nodes.put(node.id(), new NodeLoad(node, groups));
     }
     for (Slot slot : Slot.all(state, service.id())) {
-      slot.newestDesired().ifPresent(placed -> count(slot, placed));
+      slot.newestDesired().ifPresent(placed -> count(state, slot, placed));
     }
   }
 
-  private void count(Slot slot, PlacedTask placed) {
+  private void count(ClusterState state, Slot slot, PlacedTask placed) {
     Task task = placed.task();
     // If the old task exits during a move, the new one is still likely to start on its target.
     @Nullable NodeLoad load = nodes.get(task.node() == null ? task.moveTarget() : task.node());
@@ -109,7 +112,7 @@ final class RebalancePlanner {
         model.startMove(service, slot.key(), load.node);
       }
     }
-    Optional<String> obstacle = whyImmovable(slot, placed);
+    Optional<String> obstacle = whyImmovable(state, slot, placed);
     if (obstacle.isPresent()) {
       skip("task " + task.shortName(serviceName) + " " + obstacle.get());
     } else if (load != null) {
@@ -120,12 +123,13 @@ final class RebalancePlanner {
     }
   }
 
-  private static Optional<String> whyImmovable(Slot slot, PlacedTask placed) {
+  private static Optional<String> whyImmovable(ClusterState state, Slot slot, PlacedTask placed) {
     if (slot.isMoving()) {
       return Optional.of("is already being moved");
     } else if (!slot.isRunning()) {
       return Optional.of("is not running");
-    } else if (placed.finishesFirst()) {
+    } else if (StopRules.decide(state, new StopCause.Rebalance(), placed.task())
+        instanceof StopDecision.Never) {
       return Optional.of("performs one-time work");
     } else if (placed.node().filter(Node::acceptsTasks).isEmpty()) {
       return Optional.of("is on a node that is not active and ready");

@@ -1,7 +1,6 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Cluster;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -60,15 +59,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Set<SlotId> affected = new HashSet<>();
     switch (change) {
       case Change.Updated(Node before, Node after)
-          when ConstraintEnforcementController.affectsPlacement(before, after)
+          when EvictionController.affectsPlacement(before, after)
               || !Objects.equals(before.status().departure(), after.status().departure()) ->
           state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
-      case Change.Updated(Cluster before, Cluster after)
-          when !before
-              .spec()
-              .effectiveDrainTimeout()
-              .equals(after.spec().effectiveDrainTimeout()) ->
-          allKeys(state, Observations.none()).forEach(affected::add);
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
       // Once a waiting task is assigned to a node, this controller provides its wait reason.
@@ -145,7 +138,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         ? Optional.empty()
         : SlotView.forRestart(state, observations, slot)
             .filter(view -> view.newestDesired().isPresent() && !view.slot().isMoving())
-            .filter(view -> view.deferredEviction().isPresent() || isNodeEligible(state, slot))
+            .filter(_ -> isNodeEligible(state, slot))
             .filter(view -> !awaitsSingletonScaleDown(state, slot.service()));
   }
 
@@ -153,7 +146,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
    * Returns whether a service has become a singleton but still has several slots. Replacing their
    * tasks would create several singleton tasks, none of which holds a lease yet.
    */
-  private static boolean awaitsSingletonScaleDown(ClusterState state, Id service) {
+  static boolean awaitsSingletonScaleDown(ClusterState state, Id service) {
     return state.spec(service).filter(spec -> spec.task().isolation().lease() != null).isPresent()
         && state
                 .tasksOfService(service)
@@ -177,7 +170,6 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return task.desired() == TaskState.READY
         || placed.needsReplacement()
         || placed.waitsForVolumeNode()
-        || DeferredEviction.of(state, placed).isPresent()
         || (restartOfDaemon(placed).isPresent() && SingletonFence.mayHoldLease(state, task))
         || (task.shouldRun() && task.node() != null && state.waitReason(task.id()).isPresent());
   }
@@ -200,9 +192,6 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   @Override
   public Plan plan(SlotView view, Instant now) {
     Optional<PlacedTask> desiredTask = view.newestDesired();
-    if (desiredTask.isPresent() && view.deferredEviction().isPresent()) {
-      return planDeferredEviction(view, desiredTask.get(), view.deferredEviction().get(), now);
-    }
     if (desiredTask.isEmpty() || view.isOfEarlierRun(desiredTask.get().task())) {
       return Plan.empty();
     }
@@ -230,43 +219,6 @@ public final class RestartController implements Controller<SlotId, SlotView> {
             task,
             view.waitReason().filter(EvictionWaits::owns),
             Plan.empty().withRequeueAt(leaseLost));
-  }
-
-  /** Lets one-time work finish until its deadline, and then stops it. */
-  private static Plan planDeferredEviction(
-      SlotView view, PlacedTask placed, DeferredEviction eviction, Instant now) {
-    Task task = placed.task();
-    Instant deadline = eviction.deadline(view.waitReason(), now);
-    if (now.isBefore(deadline)) {
-      Reason reason = ReasonCode.EVICTION_DEFERRED.of(eviction.cause(), deadline);
-      Plan plan =
-          view.waitReason().equals(Optional.of(reason))
-              ? Plan.empty()
-              : Plan.of(List.of(view.event(task, EventReason.EVICTION_DEFERRED, reason)));
-      return withWaitReason(
-          view, task, Optional.of(reason), plan.withRequeueAt(Optional.of(deadline)));
-    }
-    List<Mutation> mutations = new ArrayList<>();
-    mutations.add(
-        new Mutation.SetDesiredState(
-            task.id(), TaskState.SHUTDOWN, Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED));
-    boolean retries =
-        eviction.replaceable() && !view.isOfEarlierRun(task) && view.mayReplace(placed);
-    if (retries) {
-      mutations.add(new Mutation.Put(view.createReplacement(task, TaskState.READY)));
-    }
-    mutations.add(
-        view.event(
-            task,
-            EventReason.TASK_INTERRUPTED,
-            "stopping task "
-                + view.nameOf(task)
-                + " before it has finished, because "
-                + eviction.cause()
-                + (retries ? "; it is retried" : "")));
-    return Plan.of(
-        List.of(Precondition.unchanged(task), Precondition.unchanged(placed.node().orElseThrow())),
-        mutations);
   }
 
   /** Returns the announced restart of skepd on the node of a task that could run elsewhere. */

@@ -17,10 +17,10 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.HostPaths;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.disruption.EffectivePolicy;
 import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.VolumeWaitReasons;
 import dev.skep.controllers.slots.DependencyGate;
-import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -55,7 +55,6 @@ import java.util.function.BiFunction;
  * @param awaitedDependencies the dependencies that start before the next task
  * @param taskIds derives the IDs of new tasks
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
- * @param deferredEviction the eviction that waits for the newest desired task to finish, if any
  * @param servesUntil how long the newest desired task can stay as its service's {@link LastReplica}
  */
 public record SlotView(
@@ -74,7 +73,6 @@ public record SlotView(
     List<StartOrder.Wait> awaitedDependencies,
     TaskIds taskIds,
     boolean oneTime,
-    Optional<DeferredEviction> deferredEviction,
     Optional<Instant> servesUntil) {
 
   /**
@@ -176,7 +174,6 @@ public record SlotView(
             newestDesired.map(it -> it.task().meta().createdAt()).orElse(Instant.EPOCH)),
         TaskIds.of(state),
         OneTimeWork.isPerformedBy(state, service.id()),
-        newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)),
         newestDesired.flatMap(placed -> LastReplica.deadline(state, placed)));
   }
 

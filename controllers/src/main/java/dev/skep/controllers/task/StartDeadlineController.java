@@ -12,6 +12,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopDecision;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
@@ -190,7 +191,11 @@ public final class StartDeadlineController
       return Plan.of(mutations).withRequeueAt(Optional.of(now.plus(QUORUM_RECHECK_DELAY)));
     }
     Eviction eviction =
-        new Eviction(view.slot(), starting.get(), timeoutReason(starting.get(), timeout));
+        new Eviction(
+            view.slot(),
+            starting.get(),
+            timeoutReason(starting.get(), timeout),
+            new StopDecision.Now());
     mutations.addAll(eviction.begin());
     return Plan.of(eviction.preconditions(), mutations);
   }

@@ -25,7 +25,7 @@
  *       previous one stopped.
  * </ul>
  *
- * <h2>ConstraintEnforcementController and StartDeadlineController</h2>
+ * <h2>EvictionController and StartDeadlineController</h2>
  *
  * <p>Enforces placement requirements after a task has been scheduled. The node must still satisfy
  * the task's constraints, provide its reserved resources, and start it within a deadline.
@@ -33,9 +33,8 @@
  * <p>Invariants:
  *
  * <ul>
- *   <li>Only active nodes are checked. Tasks on paused nodes are left alone, and {@code
- *       RestartController} handles nodes that are drained or down. As an exception, the running
- *       tasks of replicated {@code start-first} services are evicted from drained nodes.
+ *   <li>Only active nodes are checked. Tasks on paused nodes are left alone.
+ *   <li>The tasks of a drained node are evicted unless they stop at once (docs/internals/stops.md).
  *   <li>If the constraints of a service change, its rolling update moves the tasks.
  *   <li>Tasks are always moved through an {@link dev.skep.controllers.task.Eviction}.
  *   <li>Tasks of global services and global jobs are evicted only for resource reservations, and
@@ -50,7 +49,7 @@
  *
  * <p>Implements evictions. An eviction moves a task off a node where it could otherwise keep
  * running. All controllers use this mechanism, whether the move is required ({@code
- * ConstraintEnforcementController}) or only improves placement.
+ * EvictionController}) or only improves placement.
  *
  * <p>Invariants:
  *

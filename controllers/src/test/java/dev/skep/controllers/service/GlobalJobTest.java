@@ -15,6 +15,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.task.EvictionController;
 import dev.skep.controllers.task.RestartController;
 import org.junit.jupiter.api.Test;
 
@@ -134,10 +135,9 @@ class GlobalJobTest {
   }
 
   private static void expireDrainTimeout(ClusterFixture fixture) {
-    SlotId slot = SlotId.of(fixture.newestTask("work", "b"));
-    fixture.reconcile(new RestartController(), slot).assertSettled(JOB, WORK);
+    fixture.reconcile(new EvictionController(), WORK).assertSettled(JOB, WORK);
     fixture
         .advanceTime(Cluster.Spec.DEFAULT_DRAIN_TIMEOUT)
-        .reconcile(new RestartController(), slot);
+        .reconcile(new EvictionController(), WORK);
   }
 }

@@ -27,7 +27,7 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
-import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.EvictionController;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.util.List;
@@ -249,7 +249,7 @@ class DisruptionBudgetTest {
     fixture.service("witness", 1, BUDGET).tasks("witness", "1 running@a");
     fixture
         .node("a", Node.Availability.DRAIN)
-        .reconcile(new ConstraintEnforcementController(), Samples.id("ma"));
+        .reconcile(new EvictionController(), Samples.id("ma"));
 
     assertThat(run()).isEqualTo(3);
     assertThat(fixture.state().tasksOnNode(Samples.id("a"))).noneMatch(Task::shouldRun);
@@ -300,7 +300,7 @@ class DisruptionBudgetTest {
   void onlyOneOfTwoConcurrentPlansTakesTheLastUnit() {
     startGroup(BUDGET);
     fixture.updateService("ma", RELEASE).node("b", Node.Availability.DRAIN);
-    Plan eviction = fixture.plan(new ConstraintEnforcementController(), Samples.id("mb"));
+    Plan eviction = fixture.plan(new EvictionController(), Samples.id("mb"));
     fixture.reconcile(new RollingUpdateController(), Samples.id("ma"));
 
     assertThat(fixture.tryCommit(eviction)).isInstanceOf(TransactionOutcome.Conflicted.class);

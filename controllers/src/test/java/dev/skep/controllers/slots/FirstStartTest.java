@@ -11,7 +11,7 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import dev.skep.controllers.service.ReplicatedServiceController;
-import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.EvictionController;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -46,9 +46,7 @@ class FirstStartTest {
         .isEmpty();
     assertThat(
             affectedKeysAfterReport(
-                new ConstraintEnforcementController(),
-                withTasks("1 starting@a"),
-                TaskState.RUNNING))
+                new EvictionController(), withTasks("1 starting@a"), TaskState.RUNNING))
         .isEmpty();
   }
 
@@ -61,8 +59,7 @@ class FirstStartTest {
                 new RollingUpdateController(), withTasks(tasks), TaskState.RUNNING))
         .contains(WEB);
     assertThat(
-            affectedKeysAfterReport(
-                new ConstraintEnforcementController(), withTasks(tasks), TaskState.RUNNING))
+            affectedKeysAfterReport(new EvictionController(), withTasks(tasks), TaskState.RUNNING))
         .contains(WEB);
   }
 
@@ -78,7 +75,7 @@ class FirstStartTest {
         .contains(WEB);
     assertThat(
             affectedKeysAfterReport(
-                new ConstraintEnforcementController(), withTasks("1 starting@a"), TaskState.FAILED))
+                new EvictionController(), withTasks("1 starting@a"), TaskState.FAILED))
         .contains(WEB);
   }
 }

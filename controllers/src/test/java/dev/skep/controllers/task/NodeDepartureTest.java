@@ -22,6 +22,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.disruption.StopTime;
 import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -94,7 +95,7 @@ class NodeDepartureTest {
     fixture.service("web", 2, startFirst()).tasks("web", "1 running@a", "2 running@a");
     fixture.node("a", Kind.SHUTDOWN);
     runControllersAfter(Duration.ZERO);
-    runControllersAfter(Eviction.SHUTDOWN_OVERLAP.minus(SECOND));
+    runControllersAfter(StopTime.URGENT.minus(SECOND));
     assertThat(fixture.tasks("web"))
         .containsExactly("1 running@a", "1 assigned@b", "2 running@a", "2 assigned@b");
 
@@ -122,7 +123,7 @@ class NodeDepartureTest {
   void lastReplicaStopsAfterTheOverlap() {
     fixture.service("web", 2).tasks("web", "1 assigned@b", "2 running@a");
     fixture.node("a", Kind.SHUTDOWN);
-    runControllersAfter(Eviction.SHUTDOWN_OVERLAP.minus(SECOND));
+    runControllersAfter(StopTime.URGENT.minus(SECOND));
     assertThat(cluster.running("web")).containsExactly("2@a");
 
     runControllersAfter(SECOND);
@@ -200,7 +201,7 @@ class NodeDepartureTest {
         "job", 1, mode(new Mode.ReplicatedJob(1, 1)), restartAttempts(2, Duration.ZERO));
     fixture.tasks("job", "0 failed@a -> shutdown", "0 running@a").node("a", Kind.SHUTDOWN);
     runControllersAfter(Duration.ZERO);
-    runControllersAfter(DeferredEviction.URGENT_TIMEOUT);
+    runControllersAfter(StopTime.URGENT);
     cluster.settle();
 
     assertThat(fixture.tasks("job")).endsWith("0 shutdown@a -> shutdown", "0 complete@b");

@@ -522,7 +522,7 @@ class PlacementRulesTest {
     Task task = cluster.newestTask("cache", 1);
     Change stop = new Change.Updated(task, task.withDesired(TaskState.SHUTDOWN));
     assertThat(new SchedulerController().affectedKeys(stop, cluster.state())).isNotEmpty();
-    assertThat(new ConstraintEnforcementController().affectedKeys(stop, cluster.state()))
+    assertThat(new EvictionController().affectedKeys(stop, cluster.state()))
         .containsExactlyInAnyOrder(Samples.id("cache"), Samples.id("web"));
   }
 

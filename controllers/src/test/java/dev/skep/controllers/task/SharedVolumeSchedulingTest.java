@@ -13,7 +13,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
-import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.disruption.BudgetLimit;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,9 +77,9 @@ class SharedVolumeSchedulingTest {
 
   @Test
   void noDefaultBudgetKeepsTheReplicasFromMovingTogether() {
-    assertThat(DisruptionBudget.covers(fixture.state(), fixture.service("web").id())).isFalse();
+    assertThat(BudgetLimit.covers(fixture.state(), fixture.service("web").id())).isFalse();
 
     fixture.updateService("web", volume("cache-{{.Task.Slot}}"));
-    assertThat(DisruptionBudget.covers(fixture.state(), fixture.service("web").id())).isFalse();
+    assertThat(BudgetLimit.covers(fixture.state(), fixture.service("web").id())).isFalse();
   }
 }

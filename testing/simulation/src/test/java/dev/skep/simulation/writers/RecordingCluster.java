@@ -21,7 +21,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.StandardControllers;
-import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.EvictionController;
 import dev.skep.controllers.task.StartDeadlineController;
 import dev.skep.simulation.writers.WriterTable.Row;
 import dev.skep.simulation.writers.WriterTable.WriteCase;
@@ -139,7 +139,7 @@ final class RecordingCluster {
         new ArrayList<>(Stream.concat(plan.mutations().stream(), waitReasons).toList());
     String writer =
         switch (controller) {
-          case ConstraintEnforcementController _, StartDeadlineController _ -> "Eviction";
+          case EvictionController _, StartDeadlineController _ -> "Eviction";
           default -> controller.eventSource().equals("gc") ? "gc" : controller.name();
         };
     for (Mutation mutation : mutations) {

@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
@@ -12,11 +13,13 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
@@ -39,17 +42,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Evicts a task when its node's labels, role or resources no longer meet the task's requirements,
- * and moves the tasks of {@code start-first} services and those with a disruption budget off
- * drained nodes. Evictions follow the parallelism, delay and order of the service's update policy.
+ * Evicts the tasks whose nodes no longer meet their requirements, and all tasks that {@link
+ * StopRules} lets wait for a replacement, a budget or the end of their work. Evictions follow the
+ * parallelism and delay of the service's update policy.
  */
-public final class ConstraintEnforcementController
-    implements Controller<Id, ConstraintEnforcementController.View> {
+public final class EvictionController implements Controller<Id, EvictionController.View> {
 
   /**
    * The observed state of a service that has tasks to evict.
    *
    * @param misplaced the misplaced tasks, in slot order
+   * @param deferred the evictions that wait for one-time work
    * @param busyUntil for each eviction that has begun, the time until which it counts toward the
    *     limit; {@link Instant#MAX} if it counts until its replacement is running
    * @param limit the maximum number of concurrent evictions
@@ -61,6 +64,7 @@ public final class ConstraintEnforcementController
       ClusterState state,
       Service service,
       List<MisplacedTask> misplaced,
+      List<DeferredEviction> deferred,
       List<Instant> busyUntil,
       int limit,
       List<Task> obsoleteReplacements,
@@ -121,6 +125,14 @@ public final class ConstraintEnforcementController
     return switch (change) {
       case Change.Updated(Node before, Node after) when affectsPlacement(before, after) ->
           state.tasksOnNode(after.id()).map(Task::service).collect(Collectors.toSet());
+      case Change.Updated(Cluster before, Cluster after)
+          when !before
+              .spec()
+              .effectiveDrainTimeout()
+              .equals(after.spec().effectiveDrainTimeout()) ->
+          performingOneTimeWork(state, state.services());
+      case Change _ when change.resource() instanceof Volume volume ->
+          performingOneTimeWork(state, state.servicesMounting(volume.name()));
       case Change.Updated(Service before, Service after)
           when !before.revision().equals(after.revision())
               || !Objects.equals(before.update(), after.update()) ->
@@ -143,6 +155,13 @@ public final class ConstraintEnforcementController
     };
   }
 
+  private static Set<Id> performingOneTimeWork(ClusterState state, Stream<Service> services) {
+    return services
+        .map(Service::id)
+        .filter(id -> OneTimeWork.isPerformedBy(state, id))
+        .collect(Collectors.toSet());
+  }
+
   /**
    * Returns whether the change is the initial start of a task, as opposed to the start of a
    * replacement. This cannot be determined if the task history limit is 0 or 1.
@@ -157,7 +176,11 @@ public final class ConstraintEnforcementController
    * between the scheduling decision and its commit.
    */
   private static boolean isSatisfied(Task task, ClusterState state) {
-    return !new ConstraintViolations(state).contains(PlacedTask.of(task, state));
+    ConstraintViolations violations = new ConstraintViolations(state);
+    PlacedTask placed = PlacedTask.of(task, state);
+    return placed.stop().isEmpty()
+        && !violations.isMisplaced(placed)
+        && !violations.contains(placed);
   }
 
   /** Returns whether a node changed in a way that can require an eviction. */
@@ -191,7 +214,9 @@ public final class ConstraintEnforcementController
             .sorted(Comparator.comparing(Task::slotKey))
             .limit(SlotChanges.MAX_TASKS_PER_PLAN)
             .toList();
+    List<DeferredEviction> deferred = DeferredEviction.of(state, observations, service, violations);
     if (obsolete.isEmpty()
+        && deferred.isEmpty()
         && EvictionWaits.waitingTasks(state, service).findAny().isEmpty()
         && state
             .tasksOfService(service.id())
@@ -214,15 +239,23 @@ public final class ConstraintEnforcementController
     int limit = policy.parallelism() == 0 ? max : Math.min(policy.parallelism(), max);
     // Only one of these begins per plan, because the next must see where its replacement went.
     List<MisplacedTask> needingNode =
-        misplaced.stream().filter(ConstraintEnforcementController::needsNode).toList();
-    misplaced.removeIf(ConstraintEnforcementController::needsNode);
+        misplaced.stream().filter(EvictionController::needsNode).toList();
+    misplaced.removeIf(EvictionController::needsNode);
     needingNode.stream()
         .sorted(Comparator.comparing(it -> it.eviction().evicted().task().isServing()))
         .filter(it -> violations.canLeave(it.eviction().evicted()))
         .findFirst()
         .ifPresent(misplaced::add);
     return Optional.of(
-        new View(state, service, misplaced, busyUntil, limit, obsolete, !needingNode.isEmpty()));
+        new View(
+            state,
+            service,
+            misplaced,
+            deferred,
+            busyUntil,
+            limit,
+            obsolete,
+            !needingNode.isEmpty()));
   }
 
   private static boolean needsNode(MisplacedTask task) {
@@ -267,7 +300,12 @@ public final class ConstraintEnforcementController
     }
     return SlotView.forEviction(state, observations, SlotId.of(placed.task()))
         .filter(view -> !view.isOfEarlierRun(placed.task()))
-        .map(view -> new Eviction(view, placed, reason))
+        .map(view ->
+            new Eviction(
+                view,
+                placed,
+                reason,
+                StopRules.decide(state, placed.stopCause(), placed.task(), view.spec())))
         .map(eviction -> new MisplacedTask(eviction, eviction.notBefore(state), isNewest));
   }
 
@@ -348,6 +386,14 @@ public final class ConstraintEnforcementController
         free -= running ? 1 : 0;
         mutations.addAll(eviction.begin());
         preconditions.addAll(eviction.preconditions());
+      }
+    }
+    for (DeferredEviction eviction : view.deferred()) {
+      Plan step = eviction.plan(waits, now);
+      step.requeueAt().ifPresent(requeueTimes::add);
+      if (mutations.size() < SlotChanges.MAX_TASKS_PER_PLAN) {
+        mutations.addAll(step.mutations());
+        preconditions.addAll(step.preconditions());
       }
     }
     if (view.awaitsNode()) {

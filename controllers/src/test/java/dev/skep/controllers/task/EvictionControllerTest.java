@@ -34,9 +34,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests that constraints and reservations are enforced for running tasks. See
  * docs/internals/swarm-semantics.md#enforcement.
  */
-class ConstraintEnforcementControllerTest {
-  private static final ConstraintEnforcementController ENFORCEMENT =
-      new ConstraintEnforcementController();
+class EvictionControllerTest {
+  private static final EvictionController ENFORCEMENT = new EvictionController();
   private static final StartDeadlineController DEADLINES =
       new StartDeadlineController(StartDeadlineController.Timeouts.defaults());
   private static final Id WEB = Samples.id("web");
@@ -383,7 +382,7 @@ class ConstraintEnforcementControllerTest {
     Node before = fixture.node("a");
     Node after = fixture.node("a", Node.State.UNKNOWN).node("a");
     assertThat(
-            new ConstraintEnforcementController()
+            new EvictionController()
                 .affectedKeys(new Change.Updated(before, after), fixture.state()))
         .isEmpty();
   }

@@ -1,4 +1,4 @@
-package dev.skep.controllers.slots;
+package dev.skep.controllers.disruption;
 
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -23,7 +23,7 @@ import java.util.Optional;
 public record VolumeStatus(Volume volume, boolean displaced) {
 
   /** Returns the status, or empty if the task occupies no node or follows no binding. */
-  static Optional<VolumeStatus> of(Task task, ClusterState state) {
+  public static Optional<VolumeStatus> of(Task task, ClusterState state) {
     return state.count(Kind.VOLUME) == 0 || !task.occupiesNode()
         ? Optional.empty()
         : VolumeUse.of(state, task).stream()

@@ -1,4 +1,4 @@
-package dev.skep.controllers.slots;
+package dev.skep.controllers.disruption;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ReasonCode;
