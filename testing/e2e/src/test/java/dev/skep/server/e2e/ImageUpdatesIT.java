@@ -112,9 +112,10 @@ class ImageUpdatesIT {
     push("team/good:latest", "skep-web", 2);
     push("team/risky:latest", "false", 2);
     serveUntil("the rollback", () -> describe().contains("Degraded (RolledBack)"));
-    serveUntil("the update", () -> get(8081).startsWith("web:2"));
+    assertThat(get(8081)).as("the stack that depends on the failed release").startsWith("web:1");
     push("team/risky:latest", "skep-web", 3);
     serveUntil("the next update", () -> get(8082).startsWith("web:3"));
+    serveUntil("the dependent update", () -> get(8081).startsWith("web:2"));
 
     assertThat(describe()).containsOnlyOnce("UpdateRolledBack");
     List<String> checks =
