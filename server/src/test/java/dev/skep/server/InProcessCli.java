@@ -37,7 +37,7 @@ public record InProcessCli(
 
   /**
    * Adds {@code --detach} to the commands that also have {@code --wait}. Most tests act while a
-   * change is in progress, or wait for a condition of their own.
+   * change is in progress, or wait for a different condition.
    */
   public static String[] detached(String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));

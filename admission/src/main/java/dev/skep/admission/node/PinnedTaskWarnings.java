@@ -92,7 +92,7 @@ public final class PinnedTaskWarnings {
             Stream.concat(
                 Switchover.from(state, node).stream()
                     .flatMap(it ->
-                        Stream.ofNullable(it.obstacle())
+                        Stream.ofNullable(it.drainObstacle())
                             .map(
                                 ReasonCode.SWITCHOVER_UNAVAILABLE.of(it.volumes().getFirst().name())
                                     ::causedBy))

@@ -457,6 +457,10 @@ public enum ReasonCode {
       "A volume cannot switch over while it is being restored.",
       "volume",
       "volume {volume} is being restored"),
+  SWITCHOVER_FORMS_MAJORITY(
+      "A drain does not switch over, because the failure of the standby's node would then end a quorum. The member stays stopped until its node is active again.",
+      "node, budget",
+      "node {node} would have most members of {budget}"),
   VOLUME_ADDED_DURING_MOVE(
       "A service of the moving volume has started to use another pinned volume.",
       "volume",

@@ -205,8 +205,8 @@ public record Service(
   }
 
   /**
-   * Returns the comparison with which the latest update completed, if it lacked evidence. One that
-   * nobody has asked for is only reported if it has seen errors.
+   * Returns the comparison with which the latest update completed, if it lacked evidence. A default
+   * comparison is only reported if it has seen errors.
    */
   public Optional<Reason> updateWarning(ServiceSpec spec) {
     return reviewOrEmpty()

@@ -134,12 +134,12 @@ public interface SpecModifier {
     return order(UpdatePolicy.Order.START_FIRST);
   }
 
-  /** Makes updates stop the old task first, which is the default. */
   /** Leaves the order and the failure action to skep, as a Compose file without them does. */
   static SpecModifier releaseDefaults() {
     return spec -> spec.withReleaseDefaults(ReleaseDefaults.ALL.withErrorRate(false));
   }
 
+  /** Makes updates stop the old task first, which is the default. */
   static SpecModifier stopFirst() {
     return order(UpdatePolicy.Order.STOP_FIRST);
   }

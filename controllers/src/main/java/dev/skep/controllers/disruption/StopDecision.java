@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** When a task stops for a {@link StopCause}. */
 public sealed interface StopDecision {
-  /** The task stops at once, and its slot is treated as if the task had been lost. */
+  /** The task stops immediately, and its slot is treated as if the task had been lost. */
   record Now() implements StopDecision {}
 
   /** The task stops in a commit that claims its disruption budget. */

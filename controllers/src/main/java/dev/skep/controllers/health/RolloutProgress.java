@@ -92,7 +92,7 @@ public record RolloutProgress(
     return progress.after(recorded, sync.message());
   }
 
-  /** Nobody waits for the health checks of other services, which {@link #afterConvergence} does. */
+  /** Omits the health checks of other services, which {@link #afterConvergence} covers. */
   private static Duration awaitedPeriod(List<AppliedService> monitored) {
     return monitored.stream()
         .map(it -> RegressionCheck.monitorPeriod(it.applied().spec(), List.of()))

@@ -16,6 +16,7 @@ import dev.skep.api.volume.VolumeOperation;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.VolumeCopies;
+import dev.skep.controllers.slots.Majorities;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -28,8 +29,13 @@ import org.jspecify.annotations.Nullable;
  * @param volumes the volumes, sorted by name
  * @param target the standby's node, or null if there is none
  * @param obstacle why the switchover cannot start now, or null if it can
+ * @param drainObstacle why a drain does not start it, which includes the obstacle
  */
-public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable Reason obstacle) {
+public record Switchover(
+    List<Volume> volumes,
+    @Nullable Node target,
+    @Nullable Reason obstacle,
+    @Nullable Reason drainObstacle) {
   public Switchover {
     volumes = List.copyOf(volumes);
   }
@@ -64,23 +70,31 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
             .map(Standby.Copy::node)
             .distinct()
             .flatMap(node -> state.node(node).stream())
-            .map(node ->
-                new Switchover(
-                    group.volumes(), node, findObstacle(state, source, group, node).orElse(null)))
+            .map(node -> to(state, source, group, node))
             .toList();
-    List<Reason> problems = group.problem().stream().toList();
+    Reason noNode =
+        ReasonCode.SWITCHOVER_WITHOUT_NODE.of().causedBy(group.problem().stream().toList());
     return candidates.stream()
         .filter(candidate -> candidate.obstacle == null)
         .findFirst()
         .or(() -> candidates.stream().findFirst())
-        .orElseGet(() ->
-            new Switchover(
-                group.volumes(), null, ReasonCode.SWITCHOVER_WITHOUT_NODE.of().causedBy(problems)));
+        .orElseGet(() -> new Switchover(group.volumes(), null, noNode, noNode));
+  }
+
+  private static Switchover to(ClusterState state, Node source, Standbys.Group group, Node target) {
+    Optional<Reason> obstacle = findObstacle(state, source, group, target);
+    Optional<Reason> drainObstacle =
+        obstacle.or(() ->
+            Majorities.findAfterMove(state, MoveTargets.of(state, group.names()), source, target)
+                .map(it ->
+                    ReasonCode.SWITCHOVER_FORMS_MAJORITY.of(target.meta().name(), it.name())));
+    return new Switchover(
+        group.volumes(), target, obstacle.orElse(null), drainObstacle.orElse(null));
   }
 
   /** Returns whether a drain of the node moves these volumes without any further request. */
   public boolean followsDrain() {
-    return obstacle == null && volumes.stream().noneMatch(Switchovers::hasFailed);
+    return drainObstacle == null && volumes.stream().noneMatch(Switchovers::hasFailed);
   }
 
   private static Optional<Reason> findObstacle(

@@ -15,7 +15,7 @@ import java.util.Set;
  * #ALPHA}. See docs/internals/services.md#error-rates.
  */
 final class ErrorRateComparison {
-  /** The broken request that stands for the refused connections of tasks that are starting. */
+  /** The broken request that represents the refused connections of tasks that are starting. */
   static final String STARTING = "starting";
 
   /** The probability that a release fails although its error rate is that of its predecessor. */

@@ -204,7 +204,7 @@ public final class ErrorRatePlanner {
     } else if (!result.is(ReasonCode.ERROR_RATE_ELEVATED)) {
       return Optional.of(result);
     } else if (spec.defaulted().errorRate()) {
-      // A check that nobody has asked for acts only on clear evidence.
+      // The default check acts only on clear evidence.
       return Optional.of(comparison.describe(ReasonCode.ERROR_RATE_UNKNOWN));
     }
     Instant end = Objects.requireNonNull(update.checkRequestedAt()).plus(extension(spec, update));

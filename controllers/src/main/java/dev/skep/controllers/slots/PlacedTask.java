@@ -52,7 +52,8 @@ public record PlacedTask(
   }
 
   /**
-   * Returns whether the task runs on its drained node until a replacement or its budget lets it go.
+   * Returns whether the task runs on its drained node until it has a replacement or its budget has
+   * room.
    */
   public boolean outlastsDrain() {
     return stop.filter(it ->
@@ -139,7 +140,7 @@ public record PlacedTask(
 
   /**
    * Returns whether the task is desired but has terminated, is on a lost node to which it is not
-   * pinned, or must stop at once.
+   * pinned, or must stop immediately.
    */
   public boolean needsReplacement() {
     return task.shouldRun() && (task.state().isTerminal() || canLeaveLostNode() || mustStopNow());

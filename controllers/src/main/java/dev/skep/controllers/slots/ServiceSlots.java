@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  * @param fenced whether new tasks must wait because the service is a singleton and another task
  *     might hold a lease
  * @param lingering the slots on ineligible nodes whose tasks are evicted instead of being stopped
- *     at once
+ *     immediately
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param workingRevision the revision for new slots while a failed pull has stopped the update;
  *     otherwise empty
@@ -301,7 +301,7 @@ public record ServiceSlots(
         .collect(Collectors.toSet());
   }
 
-  /** A node that no longer matches is no member of the service's budget either. */
+  /** A node that no longer matches is not a member of the service's budget either. */
   private static boolean lingers(
       ClusterState state, NodeEligibility eligibility, PlacedTask placed) {
     return placed

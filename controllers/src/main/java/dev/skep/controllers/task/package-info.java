@@ -34,7 +34,8 @@
  *
  * <ul>
  *   <li>Only active nodes are checked. Tasks on paused nodes are left alone.
- *   <li>The tasks of a drained node are evicted unless they stop at once (docs/internals/stops.md).
+ *   <li>The tasks of a drained node are evicted unless they stop immediately
+ *       (docs/internals/stops.md).
  *   <li>If the constraints of a service change, its rolling update moves the tasks.
  *   <li>Tasks are always moved through an {@link dev.skep.controllers.task.Eviction}.
  *   <li>Tasks of global services and global jobs are evicted only for resource reservations, and

@@ -3,7 +3,6 @@ package dev.skep.controllers.volume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -18,7 +17,7 @@ import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.PlacementModel;
-import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.slots.Majorities;
 import dev.skep.controllers.volume.DrainPlan.Measurements;
 import dev.skep.controllers.volume.DrainPlan.Space;
 import dev.skep.controllers.volume.VolumeGroup.User;
@@ -270,23 +269,8 @@ public final class DrainPlanner {
                         .formatted(it.argument("volume"))));
   }
 
-  /** The failure of one node must not end a quorum, unless that is so before the drain. */
   private Optional<String> findMajority(MoveTargets rules, Node target) {
-    return rules.users().stream()
-        .filter(MoveTargets.User::active)
-        .flatMap(user -> DisruptionBudget.of(state, user.service()).stream())
-        .filter(budget -> {
-          List<Id> services = budget.services().stream().map(Service::id).toList();
-          int half = budget.members().size() / 2;
-          long atSource =
-              budget.members().stream()
-                  .filter(it -> it.node(state).filter(source::equals).isPresent())
-                  .count();
-          return budget.members().size() > 2
-              && atSource <= half
-              && rules.countAfterMove(target, services) > half;
-        })
-        .findFirst()
+    return Majorities.findAfterMove(state, rules, source, target)
         .map(budget ->
             "would have most members of %s (to leave this one stopped, omit --move-volumes)"
                 .formatted(budget.name()));

@@ -191,9 +191,11 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
   private static void decide(ClusterState state, View view, Node source, Switchover switchover) {
     Volume first = switchover.volumes().getFirst();
     for (Volume volume : switchover.volumes()) {
-      if (switchover.obstacle() != null) {
+      if (switchover.drainObstacle() != null) {
         Reason reason =
-            ReasonCode.SWITCHOVER_UNAVAILABLE.of(volume.name()).causedBy(switchover.obstacle());
+            ReasonCode.SWITCHOVER_UNAVAILABLE
+                .of(volume.name())
+                .causedBy(switchover.drainObstacle());
         if (!reason.equals(volume.moveFailure())) {
           update(view, volume, volume.withMoveFailure(reason));
           view.events.add(event(volume, EventReason.SWITCHOVER_UNAVAILABLE, "").withDetail(reason));

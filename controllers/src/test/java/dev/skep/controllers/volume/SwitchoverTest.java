@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Reason;
@@ -28,6 +29,7 @@ import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.health.StandbyHealth;
+import dev.skep.controllers.health.Switchover;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -102,6 +104,24 @@ class SwitchoverTest {
     fixture.apply(
         new Mutation.DescribeNode(
             Samples.id(node), fixture.node(node).description().withVolumes(inventory)));
+  }
+
+  @Test
+  void drainDoesNotPutAMajorityOnTheNodeOfTheStandby() {
+    SpecModifier member = it -> it.withDisruption(new DisruptionSpec(1, "quorum"));
+    fixture.updateService("db", member);
+    fixture.service("second", 1, member).tasks("second", "1 running@b");
+    fixture.service("third", 1, member).tasks("third", "1 running@c");
+
+    set("a", Availability.DRAIN);
+
+    assertThat(data().move()).isNull();
+    assertThat(data().moveFailure().message())
+        .contains("c would have most members of group quorum");
+    assertThat(cluster.running("db")).isEmpty();
+    assertThat(Switchover.of(fixture.state(), data()).orElseThrow().obstacle())
+        .as("the obstacle to an explicit switchover")
+        .isNull();
   }
 
   @Test

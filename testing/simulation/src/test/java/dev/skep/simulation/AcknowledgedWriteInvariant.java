@@ -57,7 +57,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
   /** The volumes that a user has pruned before their bindings were confirmed. */
   private final Set<String> pruned = new HashSet<>();
 
-  /** The tasks that were told to stop, and whose start their nodes have not reported in time. */
+  /** The tasks that should stop, and whose start their nodes have not reported in time. */
   private final Set<Id> overdue = new HashSet<>();
 
   private final Set<Id> acknowledged = new HashSet<>();

@@ -2,7 +2,7 @@ package dev.skep.cli.command.base;
 
 import picocli.CommandLine.Option;
 
-/** The options of a command that waits for its result unless it is told not to. */
+/** The options of a command that waits for its result by default. */
 public final class DetachOption {
   @Option(
       names = {"-d", "--detach"},
