@@ -491,10 +491,6 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         .toList();
   }
 
-  private static Instant latest(Instant first, Instant second) {
-    return first.isAfter(second) ? first : second;
-  }
-
   private static String describeCause(SlotView view, PlacedTask old) {
     String name = view.nameOf(old.task());
     Optional<String> host = old.node().map(node -> node.meta().name());

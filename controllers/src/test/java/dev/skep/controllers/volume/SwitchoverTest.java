@@ -116,7 +116,7 @@ class SwitchoverTest {
     set("a", Availability.DRAIN);
 
     assertThat(data().move()).isNull();
-    assertThat(data().moveFailure().message())
+    assertThat(Objects.requireNonNull(data().moveFailure()).message())
         .contains("c would have most members of group quorum");
     assertThat(cluster.running("db")).isEmpty();
     assertThat(Switchover.of(fixture.state(), data()).orElseThrow().obstacle())
