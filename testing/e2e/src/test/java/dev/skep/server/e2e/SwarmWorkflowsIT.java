@@ -302,6 +302,7 @@ class SwarmWorkflowsIT {
             cluster().image("skep/fail:1"),
             "--update-parallelism=1",
             "--update-delay=1m",
+            "--update-failure-action=pause",
             "roll");
 
     assertThat(failed.exitCode()).isNotZero();
@@ -327,7 +328,7 @@ class SwarmWorkflowsIT {
 
   @Test
   @Order(5)
-  void updateToMissingTagPausesWithoutTouchingContainers() {
+  void updateToMissingTagRollsBackWithoutTouchingContainers() {
     String image = cluster().image("skep/pause:1");
     runSkep("service", "create", "-d", "--name=typo", "--replicas=2", image);
     cluster()
@@ -345,7 +346,7 @@ class SwarmWorkflowsIT {
 
     assertThat(failed.exitCode()).isNotZero();
     assertThat(failed.stderr())
-        .contains("update paused due to failure to pull the image on node node-")
+        .contains("update rolled back due to failure to pull the image on node node-")
         .containsPattern("failed to pull .*1-typo: .*(unknown|not found)");
     assertThat(running("typo")).hasSize(2).isEqualTo(before);
     assertThat(tasks("typo"))
