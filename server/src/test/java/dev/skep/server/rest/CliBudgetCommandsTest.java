@@ -240,8 +240,9 @@ class CliBudgetCommandsTest {
     manager.holdStarts(true);
     run(0, "volume switchover -d data-2");
     Polling.until(() -> state().volumes().noneMatch(Volume::isBusy));
+    // A switchover from the other node would form a new majority.
     int slot =
-        node("node-1").id().equals(state().volumeByName("data-2").orElseThrow().node()) ? 3 : 1;
+        node("node-1").id().equals(state().volumeByName("data-2").orElseThrow().node()) ? 1 : 3;
 
     run(0, "node update --availability drain node-" + slot);
     awaitBudgetWait("data-" + slot);
