@@ -233,23 +233,25 @@ class CliBudgetCommandsTest {
 
   @Test
   void switchoverOfADrainWaitsUntilTheDrainIsOverridden() throws IOException {
-    apply(STACK.replace("backup: {stop: STOP, max_pause: 6s}", "standby: {}"));
-    try (var _ = manager.run(manager.standbyTask())) {
-      Polling.until(() -> state().volumes().allMatch(Volume::hasStandbyRounds));
-    }
+    // With three members on three nodes, every switchover would form a majority.
+    apply(
+        STACK
+            .replace("backup: {stop: STOP, max_pause: 6s}", "standby: {}")
+            .replace("replicas: 3", "replicas: 2"));
+    awaitServing(1, 2);
     manager.holdStarts(true);
-    run(0, "volume switchover -d data-2");
+    run(0, "volume move -d data-2 node-3");
     Polling.until(() -> state().volumes().noneMatch(Volume::isBusy));
-    // A switchover from the other node would form a new majority.
-    int slot =
-        node("node-1").id().equals(state().volumeByName("data-2").orElseThrow().node()) ? 1 : 3;
+    try (var _ = manager.run(manager.standbyTask())) {
+      Polling.until(() -> state().volumeByName("data-1").orElseThrow().hasStandbyRounds());
+    }
 
-    run(0, "node update --availability drain node-" + slot);
-    awaitBudgetWait("data-" + slot);
-    assertThat(serving()).containsExactly(1, 3);
+    run(0, "node update --availability drain node-1");
+    awaitBudgetWait("data-1");
+    assertThat(serving()).containsExactly(1);
 
-    run(0, "node update --availability drain --ignore-budget node-" + slot);
-    Polling.until(() -> !serving().contains(slot));
+    run(0, "node update --availability drain --ignore-budget node-1");
+    Polling.until(() -> serving().isEmpty());
   }
 
   @Test
