@@ -14,7 +14,7 @@ public final class Majorities {
 
   /**
    * Returns a budget of which a move would put most members on its target. A source that already
-   * has most members is no better.
+   * has most members is not safer.
    */
   public static Optional<DisruptionBudget> findAfterMove(
       ClusterState state, MoveTargets move, Node source, Node target) {
