@@ -140,6 +140,18 @@ public record Observations(
               ? null
               : new EngineOutage(engineOutage == null ? now : engineOutage.since(), error));
     }
+
+    /**
+     * Returns a new session's observation with the volumes that a live predecessor has reported.
+     * The first message of a session can be older than those, and the node repeats its report.
+     */
+    public NodeObservation withVolumesOf(@Nullable NodeObservation before, Instant now) {
+      return before == null
+              || before.description.volumes() == null
+              || !before.leaseExpiry.isAfter(now)
+          ? this
+          : withDescription(description.withVolumes(before.description.volumes()));
+    }
   }
 
   /**

@@ -285,7 +285,7 @@ public final class ApplySetAdmission {
         }
         case ScheduledBackup backup -> {
           members.drop(backup);
-          BackupRules.delete(tx, backup);
+          BackupRules.delete(state, tx, backup);
         }
         default -> deleteWhenUnused(resource);
       }

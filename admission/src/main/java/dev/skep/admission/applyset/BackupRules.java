@@ -12,6 +12,7 @@ import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.VolumeRestore;
@@ -19,6 +20,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupCoverage;
+import dev.skep.controllers.volume.CleanupPlanner;
+import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,8 +59,23 @@ final class BackupRules {
   }
 
   /** Deletes a backup. Its snapshots remain in the repository. */
-  static void delete(TransactionBuilder tx, ScheduledBackup backup) {
+  static void delete(ClusterState state, TransactionBuilder tx, ScheduledBackup backup) {
     requireNoRestore(backup, "delete");
+    for (FailedDownload download : CleanupPlanner.failedDownloads(state, backup)) {
+      String name = download.copy().name();
+      Node node = download.copy().node();
+      String problem =
+          "node %s still has volume %s, the download of a failed restore of backup %s"
+              .formatted(node.meta().name(), name, backup.meta().name());
+      String command = "'skep volume rm --force %s'".formatted(name);
+      if (!node.isDown()) {
+        throw Rejection.failedPrecondition(
+            problem, "Wait until skep has deleted the volume, or run %s.".formatted(command));
+      }
+      tx.warn(
+          new AdmissionWarning(
+              ChangeRisk.VOLUME_USAGE, problem + "; when the node is back, run " + command, false));
+    }
     tx.delete(backup);
   }
 

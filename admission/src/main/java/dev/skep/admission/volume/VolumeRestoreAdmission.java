@@ -6,6 +6,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec;
@@ -32,7 +33,10 @@ import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.VolumeDisruption;
+import dev.skep.controllers.volume.CleanupPlanner;
+import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -142,7 +146,7 @@ public final class VolumeRestoreAdmission {
                     .withSource(volume)
                     .withSnapshot(snapshot)));
     group.forEach(restore -> check(state, restore.volume(), node));
-    List<VolumeRestore> restores = historyWithRoomFor(backup, group.size());
+    List<VolumeRestore> restores = historyWithRoomFor(state, backup, group.size());
     TransactionBuilder tx = BackupAdmission.builder(request);
     group.forEach(restore -> restores.add(admit(state, tx, restore, node)));
     findBudgetWarning(state, name, group).ifPresent(tx::warn);
@@ -165,8 +169,9 @@ public final class VolumeRestoreAdmission {
     return tx.build();
   }
 
-  /** Drops the oldest restores whose whole group has ended. */
-  private static List<VolumeRestore> historyWithRoomFor(ScheduledBackup backup, int count) {
+  /** Drops the oldest restores whose whole group has ended. Those that await a cleanup go last. */
+  private static List<VolumeRestore> historyWithRoomFor(
+      ClusterState state, ScheduledBackup backup, int count) {
     if (count > ScheduledBackup.MAX_RESTORES) {
       throw Rejection.failedPrecondition(
           "cannot restore %d volumes together; the limit is %d"
@@ -174,11 +179,16 @@ public final class VolumeRestoreAdmission {
           "Scale their services to 0, and restore each volume with --alone.");
     }
     List<VolumeRestore> restores = new ArrayList<>(backup.restores());
+    List<Id> awaitingCleanup =
+        CleanupPlanner.failedDownloads(state, backup).stream()
+            .map(FailedDownload::restore)
+            .toList();
     while (restores.size() + count > ScheduledBackup.MAX_RESTORES) {
       restores.remove(
           restores.stream()
               .filter(
                   it -> RestoreGroups.of(backup, it).stream().noneMatch(VolumeRestore::isActive))
+              .sorted(Comparator.comparing(it -> awaitingCleanup.contains(it.id())))
               .findFirst()
               .orElseThrow(() ->
                   Rejection.failedPrecondition(

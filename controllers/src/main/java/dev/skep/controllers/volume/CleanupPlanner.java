@@ -2,6 +2,7 @@ package dev.skep.controllers.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
@@ -15,10 +16,7 @@ import dev.skep.api.volume.OwnedVolumes;
 import dev.skep.api.volume.OwnedVolumes.Copy;
 import dev.skep.api.volume.VolumeBinding;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,19 +74,25 @@ public final class CleanupPlanner {
 
   /** Returns the failed downloads on the nodes that are ready. */
   public static List<FailedDownload> failedDownloads(ClusterState state) {
-    Map<String, Id> restores =
-        state
-            .backups()
-            .flatMap(backup -> backup.restores().stream())
-            .filter(VolumeRestore::hasFailedBeforeSwitch)
-            .collect(
-                Collectors.toMap(VolumeRestore::stagingVolume, VolumeRestore::id, (a, _) -> a));
-    return IncompleteCopies.all(state).stream()
-        .filter(copy -> copy.node().status().state() == Node.State.READY)
-        .flatMap(copy ->
-            Stream.ofNullable(restores.get(copy.name()))
-                .filter(restore -> copy.id().startsWith(restore.toString()))
-                .map(restore -> new FailedDownload(copy, restore)))
+    return state
+        .backups()
+        .flatMap(backup -> failedDownloads(state, backup).stream())
+        .filter(it -> it.copy().node().status().state() == Node.State.READY)
+        .toList();
+  }
+
+  /**
+   * Returns the downloads that a backup's failed restores have left on any node. Only the record of
+   * a restore proves that its staging volume has no other data, so it must outlive the download.
+   */
+  public static List<FailedDownload> failedDownloads(ClusterState state, ScheduledBackup backup) {
+    return backup.restores().stream()
+        .filter(VolumeRestore::hasFailedBeforeSwitch)
+        .flatMap(restore ->
+            IncompleteCopies.all(state).stream()
+                .filter(copy -> copy.name().equals(restore.stagingVolume()))
+                .filter(copy -> copy.id().startsWith(restore.id().toString()))
+                .map(copy -> new FailedDownload(copy, restore.id())))
         .toList();
   }
 

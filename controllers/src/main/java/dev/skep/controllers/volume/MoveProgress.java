@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,7 +82,16 @@ public record MoveProgress(
       Optional<StoredVolume> source,
       @Nullable VolumeStamp stamp,
       Optional<StoredVolume> target,
-      List<String> containers) {}
+      List<String> containers) {
+    /**
+     * Returns the {@link #stamp} to record. A node stamps whichever volume it has, and can report
+     * that before the next step, so a stamp that is not expected yet is not read.
+     */
+    public static @Nullable VolumeStamp stampOf(
+        Volume volume, Supplier<@Nullable VolumeStamp> read) {
+      return volume.expectedStamp().isPresent() ? read.get() : volume.stamp();
+    }
+  }
 
   /** The space that all copies still need, and the space that they may use on the target. */
   public record Space(long neededBytes, long availableBytes) {}

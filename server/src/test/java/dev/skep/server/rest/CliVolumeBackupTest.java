@@ -18,6 +18,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.volume.CleanupPlanner;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -599,6 +600,26 @@ class CliVolumeBackupTest {
     Polling.until(() -> volumesOn(SELF).size() == 1);
     assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
     assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
+  void failedDownloadKeepsItsBackupUntilItsDeletionSucceeds() throws IOException {
+    deployWithSnapshot();
+    restic.afterNext("restore", _ -> new Exit(1, "", "Fatal: no space left on device"));
+    manager.volumes(SELF).setBusy(true);
+    try {
+      error(3, "volume", "restore", name);
+      Polling.until(() -> manager.volumes(SELF).refusedRemovals() > 0);
+
+      assertThat(cli.skep("delete", "-f", "stack.yml").err())
+          .contains(awaitRestore().stagingVolume(), "the download of a failed restore");
+    } finally {
+      manager.volumes(SELF).setBusy(false);
+    }
+
+    Polling.until(() -> CleanupPlanner.failedDownloads(state(), backup()).isEmpty());
+    assertThat(volumesOn(SELF)).hasSize(1);
+    assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
   }
 
   @Test

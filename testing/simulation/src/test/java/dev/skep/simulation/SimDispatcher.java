@@ -256,9 +256,11 @@ final class SimDispatcher {
     sessions.put(hello.node(), session);
     connection.open(
         process, message -> onMessage(session, message), () -> onSessionClosed(session));
+    @Nullable NodeObservation earlier = nodeObservations.get(hello.node());
     recordHeartbeat(hello.node(), hello.engineError(), hello.description());
     nodeObservations.computeIfPresent(
-        hello.node(), (_, seen) -> seen.withDeparture(hello.departure()));
+        hello.node(),
+        (_, seen) -> seen.withDeparture(hello.departure()).withVolumesOf(earlier, now()));
     onObservationsChanged.run();
     session.welcome(spec());
   }

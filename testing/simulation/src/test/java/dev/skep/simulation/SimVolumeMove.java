@@ -6,6 +6,7 @@ import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Switchovers;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Performs the steps that {@link MovePlanner} chooses on simulated volumes. */
 final class SimVolumeMove extends SimLeaderActivity {
@@ -128,7 +130,10 @@ final class SimVolumeMove extends SimLeaderActivity {
             new MoveProgress.Observation(
                 name,
                 inspect(source, name),
-                connect(source).engine().volume(name).map(it -> it.stamp).orElse(null),
+                state()
+                    .volumeByName(name)
+                    .map(it -> MoveProgress.Observation.stampOf(it, () -> readStamp(source, name)))
+                    .orElse(null),
                 inspect(move.target(), name),
                 step.stopped() ? containers(source, name) : List.of()));
   }
@@ -245,5 +250,9 @@ final class SimVolumeMove extends SimLeaderActivity {
   private void fail(MoveStep step, StepFailure failure) {
     progress = progress.afterFailure(step, failure, now());
     stepAfter(0);
+  }
+
+  private @Nullable VolumeStamp readStamp(Id node, String name) {
+    return connect(node).engine().volume(name).map(it -> it.stamp).orElse(null);
   }
 }

@@ -75,6 +75,7 @@ final class ObservedNodes {
                         .withNetworkRevision(before.networkRevision())
                         .withEngineOutage(before.engineOutage())
                         .withClockSkewSeconds(before.clockSkewSeconds()))
+                .withVolumesOf(before, now)
                 .withEngineError(truncate(hello.engineError()), now));
   }
 

@@ -50,7 +50,11 @@ final class MoveNodes implements AutoCloseable {
     return new MoveProgress.Observation(
         name,
         from.get(volumes -> volumes.inspect(name)),
-        state.get().volumeByName(name).map(volume -> stampOf(from, volume)).orElse(null),
+        state
+            .get()
+            .volumeByName(name)
+            .map(it -> MoveProgress.Observation.stampOf(it, () -> readStamp(from, it)))
+            .orElse(null),
         target().get(volumes -> volumes.inspect(name)),
         from.get(volumes ->
             stopped ? volumes.runningContainers(name) : volumes.standaloneContainers(name, false)));
@@ -66,11 +70,7 @@ final class MoveNodes implements AutoCloseable {
    * Reading a stamp takes a helper container. The engine never deletes a volume to which a
    * container refers, so the result stays valid for as long as one such container exists.
    */
-  private @Nullable VolumeStamp stampOf(NodeVolumes node, Volume volume) {
-    if (volume.expectedStamp().isEmpty()) {
-      // The node stamps whichever volume it has, and can report that before the next step.
-      return volume.stamp();
-    }
+  private @Nullable VolumeStamp readStamp(NodeVolumes node, Volume volume) {
     List<String> references = node.get(volumes -> volumes.references(volume.name()));
     @Nullable KnownStamp known = stamps.get(volume.name());
     @Nullable VolumeStamp stamp =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
@@ -160,5 +161,23 @@ class ObservedNodesTest {
     nodes.onSessionOpened(hello, new FakeChannel(NODE, Node.Role.WORKER), LEASE);
 
     assertThat(nodes.observations().lastArrival()).isEqualTo(Instant.ofEpochSecond(100));
+  }
+
+  @Test
+  void lateHelloDoesNotReplaceTheReportedVolumes() {
+    VolumeInventory reported = VolumeInventory.of(List.of("data"), List.of());
+    Hello late =
+        new Hello(NODE, Node.Description.unknown("n").withVolumes(VolumeInventory.EMPTY), null);
+    open();
+    observed.updateDescription(NODE, old -> old.withVolumes(reported));
+
+    observed.onSessionOpened(late, new FakeChannel(NODE, Node.Role.WORKER), LEASE);
+    assertThat(observed.observations().node(NODE).orElseThrow().description().volumes())
+        .isEqualTo(reported);
+
+    now = NOON.plus(LEASE);
+    observed.onSessionOpened(late, new FakeChannel(NODE, Node.Role.WORKER), LEASE);
+    assertThat(observed.observations().node(NODE).orElseThrow().description().volumes())
+        .isEqualTo(VolumeInventory.EMPTY);
   }
 }

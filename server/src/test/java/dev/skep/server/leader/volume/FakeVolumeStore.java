@@ -3,6 +3,7 @@ package dev.skep.server.leader.volume;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.agent.runtime.VolumeStore.VolumeSize;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,6 +58,9 @@ public final class FakeVolumeStore implements VolumeStore {
     /** Returns the archive to store. */
     byte[] write(byte[] archive) throws RuntimeFailure, InterruptedException;
   }
+
+  private final AtomicInteger refusedRemovals = new AtomicInteger();
+  private volatile boolean busy;
 
   /** Creates a store that reports its volumes after each change. */
   public FakeVolumeStore(Consumer<VolumeInventory> inventory) {
@@ -182,6 +187,9 @@ public final class FakeVolumeStore implements VolumeStore {
   public void removeIfUnchanged(StoredVolume observed) throws RuntimeFailure {
     if (inspect(observed.name()).filter(volume -> !volume.isUnchangedSince(observed)).isPresent()) {
       throw new RuntimeFailure.Rejected("the volume has changed");
+    } else if (busy) {
+      refusedRemovals.incrementAndGet();
+      throw new RuntimeFailure.Rejected("the device is busy");
     }
     remove(observed.name());
   }
@@ -314,5 +322,15 @@ public final class FakeVolumeStore implements VolumeStore {
   @Override
   public void close() {
     // There is no connection.
+  }
+
+  /** Sets whether {@link #removeIfUnchanged} fails. */
+  public void setBusy(boolean busy) {
+    this.busy = busy;
+  }
+
+  /** Returns how many removals have failed because the store was busy. */
+  public int refusedRemovals() {
+    return refusedRemovals.get();
   }
 }
