@@ -4780,7 +4780,7 @@ components:
       description: The predicted effect of a dry run on tasks, assuming that every container starts and
         no node fails.
       type: object
-      required: [changes, omitted, complete]
+      required: [changes, omitted, complete, releases]
       properties:
         changes:
           type: array
@@ -4794,6 +4794,12 @@ components:
         complete:
           type: boolean
           description: False if the prediction was cut short, so that more tasks can be affected.
+        releases:
+          type: object
+          additionalProperties:
+            type: string
+          description: The effective release settings of each service that is updated, by its name. A service
+            with Swarm's defaults has no entry.
     ClusterVersionView:
       description: The feature level of the cluster and the versions of its nodes.
       type: object

@@ -23,16 +23,12 @@
  *
  * <ul>
  *   <li>A task is <em>dead</em> if it is the newest desired task in its slot and it has terminated,
- *       or its node is down, drained or removed. A running task of a replicated {@code start-first}
- *       service, or one with a disruption budget, is evicted from a drained node instead. A node
- *       that is shutting down counts as drained. A singleton is also dead once a restart of skepd
- *       has outlasted its lease.
- *   <li>A task with a pinned volume is not dead while its node is down. It is dead if the volume is
- *       being moved, is held, or is bound to another node.
+ *       or its node is down or removed. A task with a pinned volume is not dead while its node is
+ *       down. A singleton is also dead once a restart of skepd has outlasted its lease.
  *   <li>A node is <em>ineligible</em> if it has a task of a global service or global job that
  *       should not run on it.
- *   <li>A task is <em>evicted</em> if its node no longer meets its requirements. Its wait reason
- *       reports this until the eviction is complete.
+ *   <li>A task is <em>evicted</em> if its node is drained, shuts down or no longer meets its
+ *       requirements, or if its volume is being moved, is held, or is bound to another node.
  *   <li>A <em>move</em> starts a second task in a slot to rebalance a service, and ends when one of
  *       the two is stopped. Admission requests a rebalance by resetting its status.
  * </ul>

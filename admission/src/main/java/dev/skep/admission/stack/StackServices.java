@@ -76,12 +76,10 @@ final class StackServices {
 
   /** Creates, updates and removes services to match the given specs. */
   void apply(List<ServiceSpec> specs) {
-    List<ServiceSpec> desired =
-        CompletedWork.skip(
-            state,
-            tx,
-            ForcedUpdates.withCounters(
-                state, specs.stream().map(this::keepAutoscaledReplicas).toList()));
+    List<ServiceSpec> requested =
+        ForcedUpdates.withCounters(
+            state, specs.stream().map(this::keepAutoscaledReplicas).toList());
+    List<ServiceSpec> desired = CompletedWork.skip(state, tx, requested);
     Set<String> names = desired.stream().map(ServiceSpec::name).collect(Collectors.toSet());
     List<Service> obsolete =
         of(state, stack).stream()
@@ -91,7 +89,10 @@ final class StackServices {
     List<String> dependencies =
         desired.stream().findFirst().map(ServiceSpec::stackDependencies).orElse(List.of());
     obsolete.forEach(prune ? this::remove : service -> keep(service, dependencies));
-    desired.forEach(this::apply);
+    // Work that stays in place of the requested work must not be retried either.
+    for (int i = 0; i < desired.size(); i++) {
+      apply(desired.get(i), retry && desired.get(i).equals(requested.get(i)));
+    }
   }
 
   /** The file's number of replicas is only the initial value of an autoscaled service. */
@@ -141,7 +142,7 @@ final class StackServices {
     }
   }
 
-  private void apply(ServiceSpec spec) {
+  private void apply(ServiceSpec spec, boolean retries) {
     Optional<Service> existing = state.serviceByName(spec.name());
     if (existing.isEmpty()) {
       revisions.put(
@@ -150,8 +151,8 @@ final class StackServices {
     }
     Service service = existing.get();
     ServiceSpec live = state.spec(service.id()).orElseThrow();
-    ServiceSpec next = retry ? withRestartIfFailed(service, live, spec) : spec;
-    boolean resume = retry && service.hasPausedUpdate() && next.hasSameTaskConfig(live);
+    ServiceSpec next = retries ? withRestartIfFailed(service, live, spec) : spec;
+    boolean resume = retries && service.hasPausedUpdate() && next.hasSameTaskConfig(live);
     if (live.equals(next) && !resume) {
       tx.keepUnchanged(service);
       revisions.put(spec.name(), unchangedRevision(service, live));

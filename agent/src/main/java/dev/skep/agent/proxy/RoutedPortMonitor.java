@@ -19,8 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -124,12 +123,14 @@ public final class RoutedPortMonitor {
       current.put(target, now.isBefore(last.next()) ? last : check(target, last.first(), now));
     }
     checks = current;
-    Set<ClosedPort> problems =
-        new TreeSet<>(Comparator.comparing(ClosedPort::service).thenComparingInt(ClosedPort::port));
-    current
-        .values()
-        .forEach(check -> Optional.ofNullable(check.problem()).ifPresent(problems::add));
-    List<ClosedPort> found = List.copyOf(problems);
+    Map<ClosedPort, List<Id>> problems =
+        new TreeMap<>(Comparator.comparing(ClosedPort::service).thenComparingInt(ClosedPort::port));
+    current.forEach((target, check) ->
+        Optional.ofNullable(check.problem())
+            .ifPresent(
+                it -> problems.computeIfAbsent(it, _ -> new ArrayList<>()).add(target.task())));
+    List<ClosedPort> found =
+        problems.entrySet().stream().map(it -> it.getKey().withTasks(it.getValue())).toList();
     if (!found.equals(closed)) {
       closed = found;
       onChange.run();

@@ -116,7 +116,8 @@ class RoutedPortMonitorTest {
     listen("tcp", "00000000:2328", "0B00007F:A001");
 
     assertThat(after(3)).isEmpty();
-    assertThat(after(1)).containsExactly(new ClosedPort(SERVICE, 8000, List.of(9000), false));
+    assertThat(after(1))
+        .containsExactly(new ClosedPort(SERVICE, 8000, List.of(9000), false, List.of(TASK)));
     assertThat(after(60)).hasSize(1);
     assertThat(changes).isEqualTo(1);
 
@@ -152,7 +153,8 @@ class RoutedPortMonitorTest {
       throws IOException {
     listen(file, address + ":1F40");
 
-    assertThat(after(4)).containsExactly(new ClosedPort(SERVICE, 8000, List.of(8000), loopback));
+    assertThat(after(4))
+        .containsExactly(new ClosedPort(SERVICE, 8000, List.of(8000), loopback, List.of(TASK)));
   }
 
   @Test

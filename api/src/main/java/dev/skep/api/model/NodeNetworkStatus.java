@@ -173,8 +173,16 @@ public record NodeNetworkStatus(
    * @param listening the lowest TCP ports on which the task listens on any address, in ascending
    *     order
    * @param loopbackOnly whether the task listens on the route's port, but only on loopback
+   * @param tasks the service's tasks on the node whose port is closed
    */
-  public record ClosedPort(Id service, int port, List<Integer> listening, boolean loopbackOnly) {
+  public record ClosedPort(
+      Id service,
+      int port,
+      List<Integer> listening,
+      boolean loopbackOnly,
+      @SinceLevel(3) List<Id> tasks) {
+    private static final int MAX_TASKS = 100;
+
     /** Maximum number of listening ports. */
     private static final int MAX_LISTENING = 8;
 
@@ -189,6 +197,17 @@ public record NodeNetworkStatus(
               .sorted()
               .limit(MAX_LISTENING)
               .toList();
+      tasks = Immutable.list(tasks).stream().sorted().limit(MAX_TASKS).toList();
+    }
+
+    /** Creates an entry that names no tasks. */
+    public ClosedPort(Id service, int port, List<Integer> listening, boolean loopbackOnly) {
+      this(service, port, listening, loopbackOnly, List.of());
+    }
+
+    /** Returns a copy that names the given tasks. */
+    public ClosedPort withTasks(List<Id> affected) {
+      return new ClosedPort(service, port, listening, loopbackOnly, affected);
     }
   }
 }

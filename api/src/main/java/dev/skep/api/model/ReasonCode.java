@@ -1095,7 +1095,7 @@ public enum ReasonCode {
   PROBATION_FAILED(
       "The tasks of a release have kept failing in the minutes after its update, unlike those of the previous release.",
       "",
-      "lasting failures after the update had completed[, last the {causes}]"),
+      "lasting failures during probation[ (the latest: {causes})]"),
   ROLLBACK_REJECTED(
       "The update has failed, and is paused because the previous spec conflicts with another object or exceeds the limits of a deployer.",
       "problem",
@@ -1104,6 +1104,14 @@ public enum ReasonCode {
       "A new task has terminated within the monitoring period. `task` is its ID.",
       "task, error",
       "failure or early termination of task {task}[: {error}]"),
+  PORT_AWAITED(
+      "The old task keeps serving, because its replacement has not opened a routed port. The update fails at the deadline.",
+      "task, port, until",
+      "waiting until {until} for task {task} to listen on port {port}"),
+  PORT_NOT_OPENED(
+      "A new task has not opened a routed port within five minutes. If it needs longer, define a health check with a `start_period`.",
+      "task, port",
+      "task {task} not listening on the routed port {port}"),
   READINESS_TIMED_OUT(
       "A new task has been unready for the start period of its readiness check. `task` is its ID.",
       "task, status",

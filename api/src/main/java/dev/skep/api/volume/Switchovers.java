@@ -75,11 +75,14 @@ public final class Switchovers {
         .filter(round -> round.copy().node().equals(node));
   }
 
-  /** Returns whether a user has drained a node, and the node can still send its volumes. */
+  /** Returns whether a node is drained or shutting down, and can still send its volumes. */
   public static boolean isDraining(Node node) {
-    return node.availability() == Node.Availability.DRAIN
-        && !node.isDown()
-        && !node.isShuttingDown();
+    return node.isDrained() && !node.isDown();
+  }
+
+  /** Returns whether a node is ready, or is only disconnected because its host shuts down. */
+  public static boolean canSend(Node node) {
+    return node.status().state() == Node.State.READY || (node.isShuttingDown() && !node.isDown());
   }
 
   /** Returns whether a switchover has failed during the current drain, which does not repeat it. */

@@ -25,9 +25,18 @@ public final class HistoryTable {
           wide ? revision.appliedAt().toString() : HumanDuration.since(revision.appliedAt(), now),
           revision.appliedBy(),
           String.join(", ", revision.files()),
-          wide ? revision.changes() : DockerFormat.truncate(revision.changes(), MAX_CHANGES_WIDTH));
+          wide ? revision.changes() : abbreviate(revision.changes()));
     }
     return table;
+  }
+
+  /** Keeps the end, which has the new value of a change. */
+  private static String abbreviate(String changes) {
+    int half = MAX_CHANGES_WIDTH / 2;
+    return changes.codePointCount(0, changes.length()) <= MAX_CHANGES_WIDTH
+        ? changes
+        : DockerFormat.truncate(changes, half)
+            + changes.substring(changes.offsetByCodePoints(changes.length(), -half));
   }
 
   private static String marker(StackView.Revision revision) {

@@ -1,6 +1,7 @@
 package dev.skep.controllers.disruption;
 
 import java.time.Duration;
+import java.time.Instant;
 
 /** When a task stops for a {@link StopCause}. */
 public sealed interface StopDecision {
@@ -15,6 +16,9 @@ public sealed interface StopDecision {
 
   /** The task runs until another node takes over its volumes or its floating addresses. */
   record AfterHandover() implements StopDecision {}
+
+  /** The task stops when another slot of its service serves, or at the deadline. */
+  record ByDeadline(Instant deadline) implements StopDecision {}
 
   /** The task may finish its one-time work, and is stopped if that exceeds the timeout. */
   record AfterCompletion(Duration timeout) implements StopDecision {}

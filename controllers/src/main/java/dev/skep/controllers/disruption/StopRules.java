@@ -52,10 +52,43 @@ public final class StopRules {
       return new StopDecision.AfterHandover();
     } else if (startsFirst(state, cause, task, next, volume)) {
       return new StopDecision.AfterReplacement();
+    } else if (cause instanceof StopCause.Shutdown) {
+      return cause
+          .deadline()
+          .filter(_ -> next.replicas().isPresent() && isLastReplica(state, task))
+          .<StopDecision>map(StopDecision.ByDeadline::new)
+          .orElseGet(StopDecision.Now::new);
     }
-    return !(cause instanceof StopCause.Shutdown) && BudgetLimit.covers(state, task.service())
+    return BudgetLimit.covers(state, task.service())
         ? new StopDecision.WithinBudget()
         : new StopDecision.Now();
+  }
+
+  /**
+   * Returns whether only this task serves, while that of another slot is starting. If all replicas
+   * are on hosts that shut down, the one in the first slot counts as the last.
+   */
+  private static boolean isLastReplica(ClusterState state, Task task) {
+    return task.isServing()
+        && !task.canary()
+        && otherSlots(state, task).noneMatch(other -> outlasts(state, other, task))
+        && otherSlots(state, task).anyMatch(other -> state.waitReason(other.id()).isEmpty());
+  }
+
+  private static Stream<Task> otherSlots(ClusterState state, Task task) {
+    return state
+        .tasksOfService(task.service())
+        .filter(it -> it.shouldRun() && !it.canary() && !it.slotKey().equals(task.slotKey()));
+  }
+
+  private static boolean outlasts(ClusterState state, Task other, Task task) {
+    return other.isServing()
+        && VolumeStatus.of(other, state).filter(VolumeStatus::displaced).isEmpty()
+        && Optional.ofNullable(other.node())
+            .flatMap(state::node)
+            .filter(node -> !node.isDown())
+            .filter(node -> !node.isShuttingDown() || other.slotKey().compareTo(task.slotKey()) < 0)
+            .isPresent();
   }
 
   /** Work that uses a volume which now belongs to another node must not continue. */

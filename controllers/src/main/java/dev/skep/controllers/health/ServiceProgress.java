@@ -236,9 +236,9 @@ public final class ServiceProgress {
       case COMPLETED -> ProgressView.DONE;
       case SUPERSEDED -> ProgressView.SUPERSEDED;
       case PAUSED, FAILED ->
-          failure(ReasonCode.UPDATE_ROLLED_BACK).isPresent()
-              ? ProgressView.ROLLED_BACK
-              : ProgressView.FAILED;
+          failure(ReasonCode.UPDATE_ROLLED_BACK).isEmpty()
+              ? ProgressView.FAILED
+              : isRollingBack() ? ProgressView.STARTING : ProgressView.ROLLED_BACK;
       case CURRENT ->
           requestProblem()
               .map(it ->
@@ -247,6 +247,14 @@ public final class ServiceProgress {
                       : ProgressView.MONITORING)
               .orElseGet(this::stateOfTasks);
     };
+  }
+
+  /** Returns whether the previous version is on its way, but does not run in every slot yet. */
+  private boolean isRollingBack() {
+    @Nullable UpdateStatus update = service.update();
+    return update != null
+        && update.state() == UpdateStatus.State.ROLLBACK_STARTED
+        && stateOfTasks().equals(ProgressView.STARTING);
   }
 
   private Optional<Reason> requestProblem() {

@@ -84,12 +84,37 @@ public record Switchover(
   private static Switchover to(ClusterState state, Node source, Standbys.Group group, Node target) {
     Optional<Reason> obstacle = findObstacle(state, source, group, target);
     Optional<Reason> drainObstacle =
-        obstacle.or(() ->
-            Majorities.findAfterMove(state, MoveTargets.of(state, group.names()), source, target)
-                .map(it ->
-                    ReasonCode.SWITCHOVER_FORMS_MAJORITY.of(target.meta().name(), it.name())));
+        obstacle
+            .or(() -> findDelay(state, group, target).filter(_ -> source.isShuttingDown()))
+            .or(() ->
+                Majorities.findAfterMove(
+                        state, MoveTargets.of(state, group.names()), source, target)
+                    .map(it ->
+                        ReasonCode.SWITCHOVER_FORMS_MAJORITY.of(target.meta().name(), it.name())));
     return new Switchover(
         group.volumes(), target, obstacle.orElse(null), drainObstacle.orElse(null));
+  }
+
+  /** Returns why a switchover would take longer than a reboot, or would not start the services. */
+  private static Optional<Reason> findDelay(ClusterState state, Standbys.Group group, Node target) {
+    for (Volume volume : group.volumes()) {
+      Standby standby = Standbys.of(volume);
+      if (standby.current().filter(round -> round.copy().node().equals(target.id())).isEmpty()) {
+        return Optional.of(
+            ReasonCode.SWITCHOVER_AWAITS_FIRST_COPY.of(volume.name(), target.meta().name()));
+      } else if (standby.failure().isPresent()) {
+        return standby.failure();
+      }
+    }
+    return Standbys.findStartProblem(state, group.volumes());
+  }
+
+  /** Returns whether a switchover from a node that shuts down is in progress, or about to begin. */
+  public static boolean isAwaitedBy(ClusterState state, Node source) {
+    return from(state, source).stream()
+        .anyMatch(it ->
+            it.volumes.stream().anyMatch(Switchovers::isInProgress)
+                || (it.followsDrain() && it.volumes.stream().noneMatch(Volume::isRelocating)));
   }
 
   /** Returns whether a drain of the node moves these volumes without any further request. */

@@ -21,6 +21,7 @@ import dev.skep.controllers.Observations.EngineOutage;
 import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.health.Switchover;
 import dev.skep.controllers.placement.AddressCandidates;
 import dev.skep.controllers.placement.AddressHandover;
 import java.time.Duration;
@@ -102,7 +103,7 @@ public final class NodeAvailabilityController
    * @param lastArrival the last time any node opened its first session with this leader
    * @param lease how long a heartbeat remains valid
    * @param vacating whether the node is shutting down and has tasks that have not terminated or a
-   *     floating address that is moving
+   *     floating address or volume that is moving
    */
   public record View(
       Node node,
@@ -157,14 +158,22 @@ public final class NodeAvailabilityController
                 lease,
                 node.isShuttingDown()
                     && (state.tasksOnNode(key).anyMatch(Task::occupiesNode)
-                        || AddressHandover.isInProgress(state, node))));
+                        || AddressHandover.isInProgress(state, node)
+                        || Switchover.isAwaitedBy(state, node))));
   }
 
   private static NodeObservation forFeatureLevel(NodeObservation observation, ClusterState state) {
     if (state.featureLevel() >= FeatureLevel.HOST_PATHS) {
       return observation;
     }
+    @Nullable NodeNetworkStatus network = observation.description().network();
     Node.Description description = observation.description().withHostPaths(null);
+    if (network != null) {
+      description =
+          description.withNetwork(
+              network.withClosedPorts(
+                  network.closedPorts().stream().map(it -> it.withTasks(List.of())).toList()));
+    }
     return observation.withDescription(
         state.featureLevel() >= FeatureLevel.NAMED_RESOURCES
             ? description

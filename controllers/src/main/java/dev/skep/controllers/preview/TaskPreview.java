@@ -12,6 +12,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.health.ReleaseSummary;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.PlacementModel;
 import dev.skep.controllers.placement.RelatedServices;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +41,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param changes one entry for each affected slot, sorted by action, service and slot
  * @param complete false if the prediction was cut short, so that more tasks can be affected
+ * @param releases the {@link ReleaseSummary} of each service whose update replaces tasks, by name
  */
-public record TaskPreview(List<TaskChange> changes, boolean complete) {
+public record TaskPreview(
+    List<TaskChange> changes, boolean complete, Map<String, String> releases) {
   private static final Comparator<TaskChange> ORDER =
       Comparator.comparing(TaskChange::action)
           .thenComparing(TaskChange::service)
@@ -112,7 +116,20 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
             .map(entry -> entry.getValue().change())
             .sorted(ORDER)
             .toList(),
-        complete);
+        complete,
+        releases(state, changed));
+  }
+
+  private static Map<String, String> releases(ClusterState before, Speculation changed) {
+    ClusterState after = changed.state();
+    return changed.services().stream()
+        .flatMap(id -> after.service(id).stream())
+        .filter(it ->
+            !it.isRemoving()
+                && before.service(it.id()).filter(old -> old.rollout() != it.rollout()).isPresent())
+        .map(it -> Map.entry(it.meta().name(), String.join("; ", ReleaseSummary.of(after, it))))
+        .filter(it -> !it.getValue().isEmpty())
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   private static Set<Id> affectedServices(Speculation changed, Transaction transaction) {

@@ -10,6 +10,7 @@ import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
@@ -131,7 +132,9 @@ public final class ErrorRatePlanner {
     if (spec.defaulted().errorRate()) {
       // A task without a health check refuses connections while it starts. If no other task takes
       // the retry, each refusal ends as an error that says nothing about the release.
-      updated = ErrorRateComparison.withoutErrors(updated, refused);
+      Responses old = sum(counts, Update::concurrent);
+      long retried = spec.update().order() == Order.START_FIRST ? old.requests() - old.errors() : 0;
+      updated = ErrorRateComparison.withoutErrors(updated, Math.max(0, refused - retried));
     } else if (due && updated.requests() == 0) {
       // Retries hide a canary that accepts no connection. They do not count earlier, because a
       // task without a health check also refuses connections while it starts.

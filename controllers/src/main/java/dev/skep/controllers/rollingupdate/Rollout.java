@@ -127,7 +127,7 @@ record Rollout(
    * @param lacksNode whether no node can take a new task, even after the outdated ones have stopped
    */
   List<PlacedTask> supersededTasks(ClusterState state, Predicate<Task> lacksNode, Instant now) {
-    Overlap overlap = Overlap.of(state, this);
+    Overlap overlap = Overlap.of(this);
     return slots.stream()
         .filter(slot -> !overlap.holds(slot, now))
         .flatMap(slot -> supersededTasks(state, slot, lacksNode))

@@ -16,6 +16,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.disruption.EffectivePolicy;
 import dev.skep.controllers.disruption.StopCause;
 import dev.skep.controllers.disruption.StopDecision;
 import dev.skep.controllers.disruption.StopRules;
@@ -26,6 +27,7 @@ import dev.skep.controllers.slots.Probations;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
+import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -112,6 +114,15 @@ final class UpdateSteps {
         return handleFailure(rollout, status, taskFailure(rollout, failed.getLast()));
       }
     }
+    Overlap overlap = Overlap.of(rollout);
+    Optional<Overlap.AwaitedPort> port =
+        rollout.slots().stream().flatMap(slot -> overlap.awaitedPort(slot).stream()).findFirst();
+    if (port.isPresent() && !now.isBefore(port.get().deadline())) {
+      return handleFailure(
+          rollout,
+          status,
+          ReasonCode.PORT_NOT_OPENED.of(port.get().task().id(), port.get().port()));
+    }
     Optional<Reason> undecided = service.reviewOrEmpty().result(ReasonCode.ERROR_RATE_UNDECIDED);
     if (undecided.isPresent() && status.isWatched()) {
       // Nothing justifies a rollback. A user's promotion answers the request.
@@ -142,7 +153,7 @@ final class UpdateSteps {
       status = status.withCheckRequestedAt(null);
     }
     report(status);
-    return waitFor(waitReason);
+    return waitFor(port.isPresent() ? port.map(Overlap.AwaitedPort::reason) : waitReason);
   }
 
   /** Returns the failure of a canary task or of the error rate. Neither has a tolerated ratio. */
@@ -317,9 +328,18 @@ final class UpdateSteps {
     for (PlacedTask placed : rollout.supersededTasks(state, this::awaitsNode, now)) {
       if (budget.tryStop(new StopCause.Rollout(service, Order.START_FIRST), List.of(placed))) {
         shutDown(List.of(placed));
+        if (Slot.of(state, SlotId.of(placed.task()))
+            .newestDesired()
+            .filter(it -> EffectivePolicy.givesWay(state, it.task()))
+            .isPresent()) {
+          changes.event(
+              EventReason.UPDATE_PROGRESSING,
+              "stopping task %s first, because no node has room for its replacement beside it"
+                  .formatted(placed.task().shortName(service.meta().name())));
+        }
       }
     }
-    Overlap overlap = Overlap.of(state, rollout);
+    Overlap overlap = Overlap.of(rollout);
     if (rollout.slots().stream().anyMatch(slot -> overlap.holds(slot, now))) {
       requeueNoLaterThan(
           overlap.provenAt().filter(now::isBefore).orElse(now.plus(PORT_RECHECK_INTERVAL)));
@@ -347,7 +367,7 @@ final class UpdateSteps {
    */
   private Optional<Reason> updateNextBatch(Rollout rollout) {
     List<Slot> outdated = rollout.outdated();
-    Overlap overlap = Overlap.of(state, rollout);
+    Overlap overlap = Overlap.of(rollout);
     List<Slot> inProgress =
         Stream.concat(
                 rollout.inProgress(now).stream(),

@@ -143,15 +143,15 @@ public record PlacedTask(
    * pinned, or must stop immediately.
    */
   public boolean needsReplacement() {
-    return task.shouldRun() && (task.state().isTerminal() || canLeaveLostNode() || mustStopNow());
+    return isDead()
+        || (task.shouldRun() && stop.filter(StopDecision.Now.class::isInstance).isPresent());
   }
 
-  private boolean canLeaveLostNode() {
-    return isOnLostNode() && !isOnVolumeNode();
-  }
-
-  private boolean mustStopNow() {
-    return stop.filter(StopDecision.Now.class::isInstance).isPresent();
+  /**
+   * Returns whether the task is desired but has terminated, or is on a lost node that it can leave.
+   */
+  public boolean isDead() {
+    return task.shouldRun() && (task.state().isTerminal() || (isOnLostNode() && !isOnVolumeNode()));
   }
 
   /**

@@ -309,7 +309,7 @@ public record ServiceSlots(
         .filter(node -> !eligibility.canKeepTask(node))
         .filter(node ->
             switch (StopRules.decide(state, placed.stopCause(), placed.task())) {
-              case StopDecision.Now _ -> false;
+              case StopDecision.Now _ -> placed.stop().isPresent() && placed.mayBeRunning();
               case StopDecision.WithinBudget _ -> eligibility.matches(node);
               default -> true;
             })

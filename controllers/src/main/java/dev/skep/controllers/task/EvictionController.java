@@ -3,8 +3,10 @@ package dev.skep.controllers.task;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
@@ -15,6 +17,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -42,9 +45,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Evicts the tasks whose nodes no longer meet their requirements, and all tasks that {@link
- * StopRules} lets wait for a replacement, a budget or the end of their work. Evictions follow the
- * parallelism and delay of the service's update policy.
+ * Evicts the tasks that have to leave their nodes, as {@link StopRules} decides. Evictions that
+ * wait for a replacement or a budget follow the parallelism and delay of the service's update
+ * policy.
  */
 public final class EvictionController implements Controller<Id, EvictionController.View> {
 
@@ -52,7 +55,7 @@ public final class EvictionController implements Controller<Id, EvictionControll
    * The observed state of a service that has tasks to evict.
    *
    * @param misplaced the misplaced tasks, in slot order
-   * @param deferred the evictions that wait for one-time work
+   * @param timed the evictions that are due now or at a deadline
    * @param busyUntil for each eviction that has begun, the time until which it counts toward the
    *     limit; {@link Instant#MAX} if it counts until its replacement is running
    * @param limit the maximum number of concurrent evictions
@@ -64,7 +67,7 @@ public final class EvictionController implements Controller<Id, EvictionControll
       ClusterState state,
       Service service,
       List<MisplacedTask> misplaced,
-      List<DeferredEviction> deferred,
+      List<TimedEviction> timed,
       List<Instant> busyUntil,
       int limit,
       List<Task> obsoleteReplacements,
@@ -130,9 +133,19 @@ public final class EvictionController implements Controller<Id, EvictionControll
               .spec()
               .effectiveDrainTimeout()
               .equals(after.spec().effectiveDrainTimeout()) ->
-          performingOneTimeWork(state, state.services());
+          state
+              .services()
+              .map(Service::id)
+              .filter(id -> OneTimeWork.isPerformedBy(state, id))
+              .collect(Collectors.toSet());
       case Change _ when change.resource() instanceof Volume volume ->
-          performingOneTimeWork(state, state.servicesMounting(volume.name()));
+          VolumeUsers.followersOf(state, volume.name())
+              .map(Task::service)
+              .collect(Collectors.toSet());
+      case Change _ when change.resource() instanceof FloatingAddress ->
+          state.idByName(Kind.SERVICE, ProxyService.NAME).map(Set::of).orElse(Set.of());
+      case Change.Updated(Task _, Task after) when PlacedTask.of(after, state).stop().isPresent() ->
+          Set.of(after.service());
       case Change.Updated(Service before, Service after)
           when !before.revision().equals(after.revision())
               || !Objects.equals(before.update(), after.update()) ->
@@ -153,13 +166,6 @@ public final class EvictionController implements Controller<Id, EvictionControll
           state.task(object).map(task -> Set.of(task.service())).orElse(Set.of());
       default -> Set.of();
     };
-  }
-
-  private static Set<Id> performingOneTimeWork(ClusterState state, Stream<Service> services) {
-    return services
-        .map(Service::id)
-        .filter(id -> OneTimeWork.isPerformedBy(state, id))
-        .collect(Collectors.toSet());
   }
 
   /**
@@ -191,7 +197,7 @@ public final class EvictionController implements Controller<Id, EvictionControll
         || !before.dedicated().equals(after.dedicated())
         || before.availability() != after.availability()
         || before.isDown() != after.isDown()
-        || before.isShuttingDown() != after.isShuttingDown()
+        || !Objects.equals(before.status().departure(), after.status().departure())
         || !before.status().address().equals(after.status().address())
         || !before.description().equals(after.description());
   }
@@ -214,13 +220,13 @@ public final class EvictionController implements Controller<Id, EvictionControll
             .sorted(Comparator.comparing(Task::slotKey))
             .limit(SlotChanges.MAX_TASKS_PER_PLAN)
             .toList();
-    List<DeferredEviction> deferred = DeferredEviction.of(state, observations, service, violations);
+    List<PlacedTask> tasks =
+        state.tasksOfService(service.id()).map(task -> PlacedTask.of(task, state)).toList();
+    List<TimedEviction> timed = TimedEviction.of(state, observations, service, tasks, violations);
     if (obsolete.isEmpty()
-        && deferred.isEmpty()
+        && timed.isEmpty()
         && EvictionWaits.waitingTasks(state, service).findAny().isEmpty()
-        && state
-            .tasksOfService(service.id())
-            .noneMatch(task -> violations.contains(PlacedTask.of(task, state)))) {
+        && tasks.stream().noneMatch(violations::contains)) {
       return Optional.empty();
     }
     UpdatePolicy policy = state.spec(service.id()).orElseThrow().policyFor(service.update());
@@ -248,14 +254,7 @@ public final class EvictionController implements Controller<Id, EvictionControll
         .ifPresent(misplaced::add);
     return Optional.of(
         new View(
-            state,
-            service,
-            misplaced,
-            deferred,
-            busyUntil,
-            limit,
-            obsolete,
-            !needingNode.isEmpty()));
+            state, service, misplaced, timed, busyUntil, limit, obsolete, !needingNode.isEmpty()));
   }
 
   private static boolean needsNode(MisplacedTask task) {
@@ -388,7 +387,7 @@ public final class EvictionController implements Controller<Id, EvictionControll
         preconditions.addAll(eviction.preconditions());
       }
     }
-    for (DeferredEviction eviction : view.deferred()) {
+    for (TimedEviction eviction : view.timed()) {
       Plan step = eviction.plan(waits, now);
       step.requeueAt().ifPresent(requeueTimes::add);
       if (mutations.size() < SlotChanges.MAX_TASKS_PER_PLAN) {

@@ -47,7 +47,9 @@ final class EvictionWaits {
 
   /** Returns whether this class sets and clears a task's wait reason. */
   static boolean owns(Reason reason) {
-    return reason.is(ReasonCode.EVICTION_AWAITS_BUDGET) || reason.is(ReasonCode.EVICTION_DEFERRED);
+    return reason.is(ReasonCode.EVICTION_AWAITS_BUDGET)
+        || reason.is(ReasonCode.EVICTION_DEFERRED)
+        || reason.is(ReasonCode.LAST_REPLICA);
   }
 
   /** Returns the tasks with such a reason, unless the restart controller is about to replace it. */
@@ -65,7 +67,7 @@ final class EvictionWaits {
         && claim.budgetOf(service.id()).isPresent();
   }
 
-  /** Sets the wait reason of a task whose eviction waits for its work. */
+  /** Sets the wait reason of a task whose eviction waits for a deadline. */
   void defer(Task task, Reason reason) {
     reasons.put(task.id(), Optional.of(reason));
   }

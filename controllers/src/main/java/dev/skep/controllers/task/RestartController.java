@@ -30,7 +30,6 @@ import dev.skep.controllers.slots.StartOrder;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -40,8 +39,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces tasks that have terminated, lost their node or must follow their volume, and allows the
- * replacements to start when they are due.
+ * Replaces tasks that have terminated or lost their node, and allows all replacements to start when
+ * they are due.
  */
 public final class RestartController implements Controller<SlotId, SlotView> {
   /** How often a task that waits for a dependency checks whether that is still on its way. */
@@ -59,8 +58,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Set<SlotId> affected = new HashSet<>();
     switch (change) {
       case Change.Updated(Node before, Node after)
-          when EvictionController.affectsPlacement(before, after)
-              || !Objects.equals(before.status().departure(), after.status().departure()) ->
+          when EvictionController.affectsPlacement(before, after) ->
           state.tasksOnNode(after.id()).forEach(task -> affected.add(SlotId.of(task)));
       case Change.Deleted(Node removed) ->
           state.tasksOnNode(removed.id()).forEach(task -> affected.add(SlotId.of(task)));
@@ -72,8 +70,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           SlotId.affectedBy(change).ifPresent(slot -> addWithSingletonPeers(slot, state, affected));
     }
     if (change instanceof Change.Updated(Service _, Service after)) {
-      // The update order determines whether a task on a drained node must stop immediately,
-      // and a new revision ends the back-off of a waiting task.
+      // A new revision ends the back-off of a waiting task.
       state
           .tasksOfService(after.id())
           .filter(task -> needsAction(task, state))
@@ -168,7 +165,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   private static boolean needsAction(Task task, ClusterState state) {
     PlacedTask placed = PlacedTask.of(task, state);
     return task.desired() == TaskState.READY
-        || placed.needsReplacement()
+        || placed.isDead()
         || placed.waitsForVolumeNode()
         || (restartOfDaemon(placed).isPresent() && SingletonFence.mayHoldLease(state, task))
         || (task.shouldRun() && task.node() != null && state.waitReason(task.id()).isPresent());
@@ -196,13 +193,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       return Plan.empty();
     }
     if (desiredTask.get().needsReplacement()) {
-      return view.servesUntil().filter(now::isBefore).isPresent()
-          ? withWaitReason(
-              view,
-              desiredTask.get().task(),
-              Optional.of(ReasonCode.LAST_REPLICA.of()),
-              Plan.requeueAt(now.plus(LastReplica.CHECK_INTERVAL)))
-          : planReplacement(view, desiredTask.get(), now);
+      return desiredTask.get().isDead()
+          ? planReplacement(view, desiredTask.get(), now)
+          : Plan.empty();
     }
     Task task = desiredTask.get().task();
     if (desiredTask.get().waitsForVolumeNode()) {
@@ -261,73 +254,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       return withWaitReason(
           view, task, view.backoffReason(task, delayEnd), Plan.requeueAt(delayEnd));
     }
-    List<Mutation> mutations = new ArrayList<>();
-    // This includes an older task that an update kept running and that has also failed.
-    view.tasks().stream()
-        .filter(candidate -> candidate.equals(old) || candidate.needsReplacement())
-        .forEach(candidate ->
-            mutations.add(new Mutation.SetDesiredState(candidate.task().id(), TaskState.SHUTDOWN)));
-    if (view.hasHealthyAlternative(old)) {
-      mutations.add(
-          view.event(
-              task,
-              EventReason.ATTEMPT_FAILED,
-              describeCause(view, old) + "; keeping the previous task"));
-    } else if (view.mayReplace(old)) {
-      Duration delay = view.delayAfter(old);
-      TaskState desired =
-          startsImmediately(view, old, delay) ? view.spec().targetState() : TaskState.READY;
-      Task next = view.createReplacement(task, desired).withDisplacement(view.isDisplacement(old));
-      mutations.add(new Mutation.Put(next));
-      String startNote = describeStart(view, old, desired, delay);
-      mutations.add(
-          view.event(next, EventReason.TASK_REPLACED, describeCause(view, old) + startNote));
-    } else {
-      String message =
-          describeCause(view, old)
-              + "; not restarting because the restart policy allows no further attempts";
-      mutations.add(view.event(task, EventReason.RESTART_SKIPPED, message));
-    }
-    // Do not replace a task that was concurrently deleted along with its node, because the slot
-    // might no longer be needed.
-    return Plan.of(List.of(Precondition.unchanged(task)), mutations);
-  }
-
-  /**
-   * Returns whether the replacement can start immediately. The slot can also contain an even older
-   * task on a node that has reconnected.
-   */
-  private static boolean startsImmediately(SlotView view, PlacedTask old, Duration delay) {
-    boolean slotIsFree =
-        view.tasks().stream()
-            .noneMatch(candidate ->
-                candidate.equals(old) ? candidate.mayBeRunning() : occupiesSlot(view, candidate));
-    return slotIsFree
-        && view.fence().holders().isEmpty()
-        && view.next().gate().isOpen()
-        && view.awaitedDependencies().isEmpty()
-        && (!delayApplies(view, old) || delay.isZero());
-  }
-
-  /**
-   * Returns whether a task occupies the slot. During a start-first update, the old task is expected
-   * to keep running and does not count.
-   */
-  private static boolean occupiesSlot(SlotView view, PlacedTask placed) {
-    boolean expected =
-        view.startsFirst() && placed.task().shouldRun() && !placed.needsReplacement();
-    return placed.mayBeRunning() && !expected;
-  }
-
-  /**
-   * Returns whether the restart delay applies, which is only the case if the old task terminated on
-   * its own and has the same task template as its replacement.
-   */
-  private static boolean delayApplies(SlotView view, PlacedTask old) {
-    return old.task().state().isTerminal()
-        && !old.isOnLostNode()
-        && !old.isOnDrainedNode()
-        && view.matchesNextSpec(old.task());
+    return Replacement.plan(view, old);
   }
 
   /**
@@ -426,7 +353,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     }
     return wasDelayed
         ? "starting because the restart delay has elapsed"
-        : "starting because no other task is running in the slot";
+        : "starting because it no longer waits for another task";
   }
 
   /**
@@ -449,7 +376,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
    */
   private static boolean blocks(SlotView view, PlacedTask placed) {
     boolean fenced = view.fence().holders().stream().anyMatch(h -> h.placed().equals(placed));
-    return !fenced && occupiesSlot(view, placed);
+    return !fenced && Replacement.occupiesSlot(view, placed);
   }
 
   private static Plan waitForLease(SlotView view, Task task, SingletonFence.Holder holder) {
@@ -476,7 +403,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     List<PlacedTask> predecessors = earlierAttempts(view, waiting);
     boolean delayed =
         !predecessors.isEmpty()
-            && delayApplies(view, predecessors.getLast())
+            && Replacement.delayApplies(view, predecessors.getLast())
             && !predecessors.getLast().task().status().at().isAfter(created);
     return delayed ? created.plus(view.delayAfter(predecessors.getLast())) : created;
   }
@@ -489,69 +416,5 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return predecessors(view, placed).stream()
         .filter(earlier -> !earlier.task().isAbandonedMove())
         .toList();
-  }
-
-  private static String describeCause(SlotView view, PlacedTask old) {
-    String name = view.nameOf(old.task());
-    Optional<String> host = old.node().map(node -> node.meta().name());
-    if (old.isStoppedByShutdown()) {
-      return "task "
-          + name
-          + " was stopped by the shutdown of "
-          + host.map("node "::concat).orElse("its node");
-    }
-    if (old.task().status().cause() == Task.StatusCause.INTERRUPTED) {
-      return "task " + name + " was " + old.task().status().message();
-    }
-    if (old.task().state().isTerminal()) {
-      String error = old.task().status().error();
-      return "task "
-          + name
-          + " terminated in state "
-          + old.task().state().wireName()
-          + (error.isEmpty() ? "" : ": " + error);
-    }
-    if (old.isDisplaced()) {
-      return "task " + name + " " + old.volume().orElseThrow().describeDisplacement();
-    }
-    if (!old.needsReplacement()) {
-      return "task "
-          + name
-          + " lost its lease during a restart of skepd on node "
-          + host.orElseThrow();
-    }
-    return host.isEmpty()
-        ? "task " + name + " was on a node that left the cluster"
-        : "task "
-            + name
-            + " was on node "
-            + host.get()
-            + (old.isOnLostNode() ? ", which is down" : ", which is drained");
-  }
-
-  private static String describeStart(
-      SlotView view, PlacedTask old, TaskState desired, Duration delay) {
-    if (desired != TaskState.READY) {
-      return "; the replacement starts immediately";
-    }
-    if (!view.next().gate().isOpen()) {
-      return "; the replacement is " + view.next().gate().message();
-    }
-    if (!view.fence().holders().isEmpty()) {
-      return "; the replacement starts when the previous task is reported stopped or its lease"
-          + " expires";
-    }
-    if (!delayApplies(view, old) && !view.awaitedDependencies().isEmpty()) {
-      return "; the replacement is " + view.awaitedDependencies().getFirst().reason().message();
-    }
-    return delayApplies(view, old)
-        ? "; the replacement starts in " + formatDuration(delay)
-        : "; the replacement starts when the previous task has stopped";
-  }
-
-  private static String formatDuration(Duration duration) {
-    return duration.toMillis() % 1000 == 0
-        ? duration.toSeconds() + " s"
-        : duration.toMillis() + " ms";
   }
 }

@@ -55,7 +55,6 @@ import java.util.function.BiFunction;
  * @param awaitedDependencies the dependencies that start before the next task
  * @param taskIds derives the IDs of new tasks
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
- * @param servesUntil how long the newest desired task can stay as its service's {@link LastReplica}
  */
 public record SlotView(
     Service service,
@@ -72,8 +71,7 @@ public record SlotView(
     Optional<Duration> stopTimeout,
     List<StartOrder.Wait> awaitedDependencies,
     TaskIds taskIds,
-    boolean oneTime,
-    Optional<Instant> servesUntil) {
+    boolean oneTime) {
 
   /**
    * Returns the view for restarting a task, or empty if the service does not exist or is being
@@ -173,8 +171,7 @@ public record SlotView(
             service,
             newestDesired.map(it -> it.task().meta().createdAt()).orElse(Instant.EPOCH)),
         TaskIds.of(state),
-        OneTimeWork.isPerformedBy(state, service.id()),
-        newestDesired.flatMap(placed -> LastReplica.deadline(state, placed)));
+        OneTimeWork.isPerformedBy(state, service.id()));
   }
 
   private static Reason nodeDown(ClusterState state, PlacedTask placed) {

@@ -165,6 +165,12 @@ public final class MovePlanner {
   }
 
   private Optional<Reason> findUnavailableTarget() {
+    if (targetNode().isShuttingDown()
+        && !move().stopsTasks()
+        && state.node(progress.source()).filter(Node::isShuttingDown).isPresent()) {
+      // The source's host waits for the move.
+      return Optional.of(unavailable(target, ReasonCode.NODE_DISCONNECTED));
+    }
     return switch (targetNode().availability()) {
       case ACTIVE -> Optional.empty();
       case PAUSE -> Optional.of(unavailable(target, ReasonCode.NODE_PAUSED));
@@ -316,7 +322,7 @@ public final class MovePlanner {
               : abort(
                   ReasonCode.VOLUME_USED_BY_JOB.of(
                       serviceName(job.get()), JOB_TIMEOUT.toMinutes())));
-    } else if (!targetNode().acceptsTasks() || sourceNode().status().state() != Node.State.READY) {
+    } else if (!targetNode().acceptsTasks() || !canSend()) {
       return Optional.of(new MoveStep.Wait(Awaited.NODES));
     } else if (progress.volumes().stream().anyMatch(targetNode().description()::hasLocalVolume)
         && progress.observed().stream().anyMatch(this::hasUnfinishedCopy)) {
@@ -326,6 +332,13 @@ public final class MovePlanner {
     return targetNode().description().pullsBeforeUpdates()
         ? findMissingImage(nodes).or(this::findBudgetWait)
         : findBudgetWait();
+  }
+
+  /** A host that shuts down waits only for a switchover. */
+  private boolean canSend() {
+    return progress.standbyCopies().isEmpty()
+        ? sourceNode().status().state() == Node.State.READY
+        : Switchovers.canSend(sourceNode());
   }
 
   private Optional<MoveStep> findBudgetWait() {

@@ -14,6 +14,7 @@ import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.controllers.placement.MoveTargets;
+import dev.skep.controllers.slots.Majorities;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -109,12 +110,21 @@ public final class StandbyPlacement {
     return node.hasDiskPressure() || findFilter(asAvailable(node), true).isPresent();
   }
 
-  /** Returns whether a {@code with} or {@code apart} rule could not be met after a failover. */
+  /**
+   * Returns whether a {@code with} or {@code apart} rule could not be met after a failover, or a
+   * quorum would depend on the node.
+   */
   boolean hasConflict(Node node) {
     // No task could follow to a node that is briefly unavailable, which must not cause a new copy.
     return node.acceptsTasks()
         && conflicts.computeIfAbsent(
-            node.id(), _ -> loaded.findConflictOrStrandedFollower(node).isPresent());
+            node.id(),
+            _ ->
+                loaded.findConflictOrStrandedFollower(node).isPresent()
+                    || state
+                        .node(primary)
+                        .flatMap(it -> Majorities.findAfterMove(state, loaded, it, node))
+                        .isPresent());
   }
 
   /**

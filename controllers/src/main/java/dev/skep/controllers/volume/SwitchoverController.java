@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts the switchovers of a drained node's volumes, whose tasks {@linkplain
  * Switchovers#keepsRunning keep running} until then. If a switchover is impossible, it records why,
- * which stops the tasks. A switchover that has failed is not repeated during the same drain.
+ * which stops the tasks. A switchover that has failed is not repeated during the same drain. A
+ * shutdown counts as a drain, but its tasks stop immediately.
  */
 public final class SwitchoverController implements Controller<Id, SwitchoverController.View> {
   private static final String EVENT_SOURCE = "volume switchover";
@@ -109,13 +110,13 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
   private static View view(ClusterState state, Node node) {
     View view = new View(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     view.preconditions.add(Precondition.unchanged(node));
-    if (node.availability() != Node.Availability.DRAIN) {
+    if (!node.isDrained()) {
       state
           .volumes()
           .filter(volume -> node.id().equals(volume.node()) && volume.hasGivenUpSwitchover())
           .sorted(Comparator.comparing(Volume::name))
           .forEach(volume -> update(view, volume, afterDrain(volume)));
-    } else if (Switchovers.isDraining(node) && node.status().state() == Node.State.READY) {
+    } else if (Switchovers.canSend(node)) {
       // A restore must not start at the same time.
       state.backups().map(Precondition::unchanged).forEach(view.preconditions::add);
       List<Switchover> all = Switchover.from(state, node);
@@ -211,8 +212,11 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
             event(
                 volume,
                 EventReason.VOLUME_MOVE_STARTED,
-                "switching over from drained node %s to node %s"
-                    .formatted(source.meta().name(), target.meta().name())));
+                "switching over from %s node %s to node %s"
+                    .formatted(
+                        source.isShuttingDown() ? "stopping" : "drained",
+                        source.meta().name(),
+                        target.meta().name())));
       }
     }
   }

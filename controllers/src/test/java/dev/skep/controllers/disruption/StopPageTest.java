@@ -117,6 +117,7 @@ class StopPageTest {
       case StopDecision.AfterHandover _ -> "after handover";
       case StopDecision.AfterCompletion(Duration timeout) ->
           "after completion (" + ComposeValues.duration(timeout) + ")";
+      case StopDecision.ByDeadline _ -> "by a deadline";
       case StopDecision.Never _ -> "never";
     };
   }

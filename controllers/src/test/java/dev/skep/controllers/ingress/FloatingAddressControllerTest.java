@@ -19,6 +19,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.service.GlobalServiceController;
+import dev.skep.controllers.task.EvictionController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -67,6 +68,7 @@ class FloatingAddressControllerTest {
   private boolean keepsProxy(String node) {
     newEvents();
     cluster.reconcile(new GlobalServiceController(), Samples.id(ProxyService.NAME));
+    cluster.reconcile(new EvictionController(), Samples.id(ProxyService.NAME));
     return cluster.newestTask(ProxyService.NAME, node).shouldRun();
   }
 

@@ -13,6 +13,7 @@ import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteSuspension;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -131,6 +132,19 @@ class ErrorRatePlannerTest {
     assertThat(plan(Duration.ZERO, retried, "b", retried)).isEqualTo("ErrorRateUnknown");
     assertThat(plan(Duration.ZERO, failed, "b", failed)).isEqualTo("ErrorRateUnknown");
     assertThat(plan(Duration.ZERO, failed, "b", counts(BAD, 0, 0))).isEqualTo("ErrorRateExceeded");
+  }
+
+  @Test
+  void refusalsThatOldTasksHaveAnsweredHideNoErrors() {
+    fixture.updateService(
+        "web",
+        spec ->
+            spec.withReleaseDefaults(ReleaseDefaults.ALL)
+                .withUpdate(spec.update().withOrder(Order.START_FIRST)));
+    update(fixture.now());
+    UpdateCountsView failed = counts(new Responses(50, 50), 0, 50);
+
+    assertThat(plan(Duration.ZERO, failed, "b", failed)).isEqualTo("ErrorRateExceeded");
   }
 
   @Test

@@ -26,6 +26,7 @@ import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import dev.skep.controllers.slots.SlotChanges;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.task.EvictionController;
 import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.util.Arrays;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class GlobalServiceControllerTest {
   private static final GlobalServiceController GLOBAL = new GlobalServiceController();
+  private static final EvictionController EVICTION = new EvictionController();
   private static final RestartController RESTART = new RestartController();
   private static final RollingUpdateController UPDATE = new RollingUpdateController();
   private static final Id WEB = Samples.id("web");
@@ -111,7 +113,11 @@ class GlobalServiceControllerTest {
   void keepsRunningTaskUnlessNodeIsDrained(
       Node.State state, Availability availability, boolean keepsTask) {
     ClusterFixture fixture =
-        runningService().node("b", state).node("b", availability).reconcile(GLOBAL, WEB);
+        runningService()
+            .node("b", state)
+            .node("b", availability)
+            .reconcile(GLOBAL, WEB)
+            .reconcile(EVICTION, WEB);
     assertThat(fixture.tasks("web"))
         .containsExactly("a running@a", keepsTask ? "b running@b" : "b running@b -> shutdown");
     fixture.assertSettled(GLOBAL, WEB);
@@ -162,7 +168,8 @@ class GlobalServiceControllerTest {
 
   @Test
   void newTaskOnReactivatedNodeWaitsForOldTaskToStop() {
-    ClusterFixture fixture = runningService().node("b", Availability.DRAIN).reconcile(GLOBAL, WEB);
+    ClusterFixture fixture =
+        runningService().node("b", Availability.DRAIN).reconcile(EVICTION, WEB);
     fixture.node("b", Availability.ACTIVE).reconcile(GLOBAL, WEB);
     assertThat(fixture.tasks("web"))
         .containsExactly("a running@a", "b running@b -> shutdown", "b pending -> ready");
@@ -179,7 +186,7 @@ class GlobalServiceControllerTest {
   void reactivatedNodeGetsNewTaskRegardlessOfRestartPolicy(Condition condition) {
     ClusterFixture fixture =
         runningService(SpecModifier.restart(condition)).node("b", Availability.DRAIN);
-    fixture.reconcile(GLOBAL, WEB).reportTask(fixture.newestTask("web", "b"), TaskState.SHUTDOWN);
+    fixture.reconcile(EVICTION, WEB).reportTask(fixture.newestTask("web", "b"), TaskState.SHUTDOWN);
     fixture.assertSettled(GLOBAL, WEB);
     fixture.node("b", Availability.ACTIVE).reconcile(GLOBAL, WEB);
     assertThat(fixture.tasks("web"))

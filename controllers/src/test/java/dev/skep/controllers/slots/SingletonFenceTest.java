@@ -14,6 +14,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.LeaseRequest;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.gc.TaskGcController;
+import dev.skep.controllers.task.EvictionController;
 import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.util.List;
@@ -76,9 +77,8 @@ class SingletonFenceTest {
 
   @Test
   void replacementStartsOnceOldTaskIsReportedStopped() {
-    fixture.node("a", Node.Availability.DRAIN);
-    createReplacement();
-    fixture.reconcile(restart, slot);
+    fixture.node("a", Node.Availability.DRAIN).reconcile(new EvictionController(), slot.service());
+    fixture.placeTask(replacement(), "b", TaskState.READY).reconcile(restart, slot);
     assertThat(replacement().desired()).isEqualTo(TaskState.READY);
     fixture.reportTask(oldTask(), TaskState.SHUTDOWN).reconcile(restart, slot);
     assertThat(replacement().desired()).isEqualTo(TaskState.RUNNING);

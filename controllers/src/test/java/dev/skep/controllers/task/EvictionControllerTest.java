@@ -159,10 +159,10 @@ class EvictionControllerTest {
     "ACTIVE, READY, true",
     "ACTIVE, UNKNOWN, true",
     "PAUSE, READY, false",
-    "DRAIN, READY, false",
+    "DRAIN, READY, true",
     "ACTIVE, DOWN, false"
   })
-  void skipsNodesThatAreInactiveOrDown(
+  void skipsNodesThatArePausedOrDown(
       Availability availability, Node.State state, boolean expectEviction) {
     ClusterFixture fixture = withMisplacedTask().node("a", availability).node("a", state);
     assertThat(fixture.plan(ENFORCEMENT, WEB).mutations().isEmpty()).isEqualTo(!expectEviction);

@@ -282,9 +282,10 @@ class RestartControllerTest {
     "DISCONNECTED, ACTIVE, false",
     "DOWN, ACTIVE, true",
     "DOWN, PAUSE, true",
-    "READY, DRAIN, true"
+    "DOWN, DRAIN, true",
+    "READY, DRAIN, false"
   })
-  void replacesTaskOnDownOrDrainedNode(
+  void replacesTaskOnlyOnANodeThatIsDown(
       Node.State state, Availability availability, boolean replaced) {
     ClusterFixture fixture =
         webService().tasks("web", "1 running@a").node("a", state).node("a", availability);
@@ -306,7 +307,7 @@ class RestartControllerTest {
   @Test
   void skipsDelayButWaitsForOldTaskOnDrainedNode() {
     ClusterFixture fixture = webService().tasks("web", "1 running@a").node("a", Availability.DRAIN);
-    fixture.reconcile(RESTART, SLOT);
+    fixture.reconcile(new EvictionController(), SLOT.service());
     assertThat(fixture.tasks("web"))
         .containsExactly("1 running@a -> shutdown", "1 pending -> ready");
     fixture.advanceTime(Duration.ofSeconds(1)).assertSettled(RESTART, SLOT);
@@ -325,7 +326,7 @@ class RestartControllerTest {
   @Test
   void replacementWaitsAtMostOneMinuteForOldTask() {
     ClusterFixture fixture = webService().tasks("web", "1 running@a").node("a", Availability.DRAIN);
-    fixture.reconcile(RESTART, SLOT);
+    fixture.reconcile(new EvictionController(), SLOT.service());
     assertThat(fixture.plan(RESTART, SLOT))
         .isEqualTo(Plan.requeueAt(fixture.now().plus(Duration.ofMinutes(1))));
 

@@ -125,6 +125,53 @@ class SwitchoverTest {
   }
 
   @Test
+  void standbyPrefersANodeWithoutAnotherMember() {
+    SpecModifier member = it -> it.withDisruption(new DisruptionSpec(1, "quorum"));
+    fixture.updateService("db", member).put(Samples.node("d"));
+    fixture.service("second", 1, member).tasks("second", "1 running@b");
+    fixture.service("third", 1, member).tasks("third", "1 running@c");
+    Standbys.Group group = Standbys.groupOf(fixture.state(), "data").orElseThrow();
+
+    assertThat(new StandbyPlacement(fixture.state(), group).rank())
+        .extracting(node -> node.meta().name())
+        .containsExactly("d", "c", "b");
+  }
+
+  @Test
+  void shutdownStopsTheTaskAndWaitsForItsSwitchover() {
+    fixture.node("a", Node.Departure.Kind.SHUTDOWN);
+    assertThat(Switchover.isAwaitedBy(fixture.state(), fixture.node("a"))).isTrue();
+    cluster.settle();
+
+    assertThat(Objects.requireNonNull(data().move()).target()).isEqualTo(C);
+    assertThat(cluster.running("db")).isEmpty();
+    assertThat(Switchover.isAwaitedBy(fixture.state(), fixture.node("a"))).isTrue();
+  }
+
+  @Test
+  void shutdownDoesNotWaitForAFirstCopy() {
+    fixture.put(data().withStandby(Standby.NONE.withTarget(COPY)));
+    fixture.node("a", Node.Departure.Kind.SHUTDOWN);
+    cluster.settle();
+
+    assertThat(data().move()).isNull();
+    assertThat(Switchover.isAwaitedBy(fixture.state(), fixture.node("a"))).isFalse();
+
+    fixture.node("a", Node.State.READY);
+    cluster.settle();
+    assertThat(data().moveFailure()).isNull();
+    assertThat(cluster.running("db")).containsExactly("1@a");
+  }
+
+  @Test
+  void shutdownOfBothNodesEndsTheSwitchover() {
+    MoveProgress progress = start(C, Phase.COPYING);
+    fixture.node("a", Node.Departure.Kind.SHUTDOWN).node("c", Node.Departure.Kind.SHUTDOWN);
+
+    assertThat(next(progress)).isInstanceOf(MoveStep.Abort.class);
+  }
+
+  @Test
   void drainWaitsForANodeThatIsAwaitedAfterAClusterRestore() {
     Node.Status ready = fixture.node("b").status();
     fixture.apply(new Mutation.ReportNode(B, Node.Status.unknown().withReconnectBy(Instant.MAX)));
@@ -210,14 +257,6 @@ class SwitchoverTest {
     set("a", Availability.DRAIN);
     assertThat(Switchovers.isInProgress(data())).isTrue();
     assertThat(cluster.running("db")).containsExactly("1@a");
-  }
-
-  @Test
-  void shutdownStopsTheTaskWithoutASwitchover() {
-    fixture.node("a", Node.Departure.Kind.SHUTDOWN);
-    cluster.settle();
-    assertThat(data().move()).isNull();
-    assertThat(cluster.running("db")).isEmpty();
   }
 
   @Test

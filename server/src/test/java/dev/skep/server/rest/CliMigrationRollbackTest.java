@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.value.TaskState;
 import dev.skep.server.ops.images.DigestResolver;
 import dev.skep.server.ops.images.FakeImageResolver;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -136,6 +139,34 @@ class CliMigrationRollbackTest {
     registry.push("registry.example/app:1", "sha256:" + "9".repeat(64));
     cli.runOk("image", "update", "-d", "s_web");
     assertThat(active("s_migrate")).as("a new image needs its migration").containsExactly("1");
+  }
+
+  @Test
+  void rollbackDoesNotRetryALaterMigrationThatHasPartlyFailed() throws IOException {
+    String twice = JOB.replace("mode:", "replicas: 2, mode:");
+    release(STACK.formatted(1, twice));
+    apply(STACK.formatted(2, twice));
+    ClusterState state = cli.manager().store().state();
+    Task first =
+        state
+            .tasksOfService(state.serviceByName("s_migrate").orElseThrow().id())
+            .filter(task -> !task.state().isTerminal())
+            .findFirst()
+            .orElseThrow();
+    Mutation failure =
+        new Mutation.ReportTask(
+            first.id(), first.node(), Task.Status.of(TaskState.FAILED, "failed"));
+    cli.manager()
+        .store()
+        .commit(Transaction.of(first.id(), List.of(failure)))
+        .toCompletableFuture()
+        .join();
+    cli.manager().completeRunningTasks("s_migrate");
+    cli.revision();
+
+    cli.runOk("stack", "rollback", "-d", "s");
+
+    assertThat(active("s_migrate")).isEmpty();
   }
 
   @Test

@@ -93,6 +93,22 @@ class CliReleaseDefaultsTest {
 
     assertThat(cli.runOk("describe", "service", "s_web"))
         .contains("start-first; error rate of at most 1%");
+
+    write("x-skep: {routes: ['a.test:80']}, init: true");
+    assertThat(cli.skep("diff", "-f", "compose.yml", "-s", "s").out())
+        .contains("s_web: start-first; error rate of at most 1%; on failure: rollback");
+  }
+
+  @Test
+  void diffOfAConstraintSaysWhetherTasksAreReplaced() throws IOException {
+    write("init: true");
+    cli.runOk("apply", "-f", "compose.yml", "-s", "s");
+
+    write("init: true, deploy: {placement: {constraints: [node.hostname != other]}}");
+    assertThat(cli.skep("diff", "-f", "compose.yml", "-s", "s").out()).contains("(in place)");
+    write("init: true, deploy: {placement: {constraints: [node.hostname == other]}}");
+    assertThat(cli.skep("diff", "-f", "compose.yml", "-s", "s").out())
+        .contains("(tasks will be replaced)");
   }
 
   @Test

@@ -7,14 +7,15 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.Switchovers;
 import java.time.Duration;
 
 /**
  * Checks announced shutdowns of hosts and restarts of skepd:
  *
  * <ul>
- *   <li>A node that is shutting down and sends heartbeats is down only after its tasks have
- *       stopped.
+ *   <li>A node that is shutting down and sends heartbeats is down only after its tasks have stopped
+ *       and its switchovers have ended.
  *   <li>All its tasks are stopped in bounded time.
  *   <li>Its return does not count as flapping.
  *   <li>A reachable node that restarts skepd is not marked down for five minutes.
@@ -55,6 +56,13 @@ final class DepartureInvariant implements Invariant {
           dispatcher.heartbeatAge(node.id()) > RECENT_HEARTBEAT
               || state.tasksOnNode(node.id()).noneMatch(task -> task.state() == TaskState.RUNNING),
           "a shutdown waits for the node's tasks",
+          node.id());
+      require(
+          dispatcher.heartbeatAge(node.id()) > RECENT_HEARTBEAT
+              || state
+                  .volumes()
+                  .noneMatch(it -> node.id().equals(it.node()) && Switchovers.isInProgress(it)),
+          "a shutdown waits for the node's switchovers",
           node.id());
     } else {
       require(

@@ -165,15 +165,16 @@ final class StandbyInvariant implements Invariant {
   }
 
   private void observeSwitchover(ClusterState state, Volume before, Volume after) {
-    boolean drained =
+    String cause =
         Optional.ofNullable(before.node())
             .flatMap(state::node)
             .filter(Switchovers::isDraining)
-            .isPresent();
+            .map(node -> node.isShuttingDown() ? "shutdown " : "drain ")
+            .orElse("");
     observe(
         Objects.equals(before.node(), after.node())
             ? "switchover failed"
-            : drained ? "drain switched over" : "switched over");
+            : cause + "switched over");
   }
 
   /** The state must keep naming the round of a missing volume, until a failover promotes it. */

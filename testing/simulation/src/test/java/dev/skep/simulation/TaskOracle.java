@@ -19,7 +19,7 @@ import java.util.Optional;
  * Describes a task's situation from the stored objects alone. A check that asked the controllers'
  * own rules would excuse the bugs in them.
  */
-final class TaskOracle {
+public final class TaskOracle {
   private TaskOracle() {}
 
   private static Optional<Node> nodeOf(ClusterState state, Task task) {
@@ -90,9 +90,13 @@ final class TaskOracle {
 
   /** Returns whether a desired task has ended, or cannot continue where it is. */
   static boolean mustBeReplaced(ClusterState state, Task task) {
-    return task.state().isTerminal()
-        || (isLost(state, task) && !isPinned(state, task))
+    return isDead(state, task)
         || isDisplaced(state, task)
         || (isDrained(state, task) && !mayOutlastDrain(state, task));
+  }
+
+  /** Returns whether a task has ended, or is on a lost node that it can leave. */
+  public static boolean isDead(ClusterState state, Task task) {
+    return task.state().isTerminal() || (isLost(state, task) && !isPinned(state, task));
   }
 }

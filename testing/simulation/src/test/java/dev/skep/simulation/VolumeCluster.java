@@ -71,6 +71,7 @@ final class VolumeCluster {
     standbyTasks = new SimStandbyTasks(world);
     clusterRestores = new ClusterRestoreInvariant(world);
     world.invariants().add(new VolumeModelInvariant());
+    world.invariants().add(new DepartureInvariant());
     world.invariants().add(instances);
     world.invariants().add(clusterRestores);
     newest = new NewestDataInvariant(world);

@@ -208,7 +208,8 @@ final class VolumeScenario implements Invariant {
 
   private void switchOver() {
     String name = random.pick(VolumeCluster.STANDBY_VOLUMES);
-    switch (random.below(11)) {
+    switch (random.below(13)) {
+      case 11, 12 -> cluster.hostOf(name).ifPresent(this::reboot);
       case 0, 1, 2, 3, 9 ->
           world.submit(
               "switch over " + name,
@@ -226,6 +227,17 @@ final class VolumeScenario implements Invariant {
                   world.submit(VolumeOperations.setAvailability(node.id(), Availability.ACTIVE)));
       default -> world.submit(VolumeOperations.cancelMove(name));
     }
+  }
+
+  private void reboot(SimHost host) {
+    world.trace().log("! " + host.name(), "announces a shutdown");
+    host.depart(
+        Node.Departure.Kind.SHUTDOWN,
+        _ -> {
+          world.managerAt(host.name()).ifPresent(SimManager::kill);
+          host.crash(false);
+          world.eventQueue().schedule(faults.between(500, 20_000), () -> world.boot(host));
+        });
   }
 
   private void failOver() {

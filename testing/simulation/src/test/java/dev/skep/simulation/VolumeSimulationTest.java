@@ -55,6 +55,7 @@ class VolumeSimulationTest implements FeatureSimulation {
         "retained round renamed",
         "switched over",
         "drain switched over",
+        "shutdown switched over",
         "switchover failed",
         // Failovers
         "automatic",

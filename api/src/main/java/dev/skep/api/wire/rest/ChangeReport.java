@@ -2,6 +2,7 @@ package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,9 +85,13 @@ public record ChangeReport(
    * @param changes the affected slots, the most disruptive actions first
    * @param omitted the number of further affected slots that are not listed
    * @param complete false if the prediction was cut short, so that more tasks can be affected
+   * @param releases the effective release settings of each service that is updated, by its name. A
+   *     service with Swarm's defaults has no entry.
    */
-  public record Tasks(List<TaskChange> changes, int omitted, boolean complete) {
+  public record Tasks(
+      List<TaskChange> changes, int omitted, boolean complete, Map<String, String> releases) {
     public Tasks {
+      releases = Immutable.map(releases);
       changes = Immutable.list(changes);
     }
   }

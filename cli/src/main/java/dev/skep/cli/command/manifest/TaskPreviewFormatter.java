@@ -2,6 +2,7 @@ package dev.skep.cli.command.manifest;
 
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.TaskChange;
+import java.util.TreeMap;
 
 /** Formats the tasks that a plan would start, stop or move. */
 final class TaskPreviewFormatter {
@@ -26,6 +27,11 @@ final class TaskPreviewFormatter {
     }
     if (!tasks.complete()) {
       out.append(INDENT).append("(the prediction is incomplete; more tasks can be affected)\n");
+    }
+    if (!tasks.releases().isEmpty()) {
+      out.append("Update settings:\n");
+      new TreeMap<>(tasks.releases())
+          .forEach((service, settings) -> out.append(INDENT + service + ": " + settings + "\n"));
     }
     return out.toString();
   }

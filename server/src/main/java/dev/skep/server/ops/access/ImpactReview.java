@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -242,7 +243,7 @@ public final class ImpactReview {
   static CompletionStage<ChangeReport.Tasks> previewTasks(
       ClusterState state, AdmittedRequest admitted, Instant now) {
     if (admitted.changesNothing()) {
-      return CompletableFuture.completedStage(new ChangeReport.Tasks(List.of(), 0, true));
+      return CompletableFuture.completedStage(new ChangeReport.Tasks(List.of(), 0, true, Map.of()));
     }
     BooleanSupplier hasTime = timeBudget(PREVIEW_TIMEOUT, MAX_PREVIEW_TIME);
     return CompletableFuture.supplyAsync(
@@ -271,6 +272,6 @@ public final class ImpactReview {
                     change.reason()))
             .toList();
     return new ChangeReport.Tasks(
-        listed, preview.changes().size() - listed.size(), preview.complete());
+        listed, preview.changes().size() - listed.size(), preview.complete(), preview.releases());
   }
 }

@@ -245,7 +245,7 @@ public final class StatusViews {
               stack
                   .filter(owner -> state.gitSourceOf(owner).isEmpty())
                   .map(owner ->
-                      "; deploy again, or return to the last working revision with 'skep stack rollback %s'"
+                      "; deploy a fix, or keep the previous version and revert the rest of the stack too with 'skep stack rollback %s'"
                           .formatted(owner.meta().name()))
                   .orElse("");
           default -> "";

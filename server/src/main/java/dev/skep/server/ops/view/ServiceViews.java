@@ -10,12 +10,12 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.TagStatus;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ImageConsent;
 import dev.skep.api.state.PreviousSpec;
-import dev.skep.api.state.TaskData;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.api.wire.docker.ServiceCodec;
@@ -26,14 +26,16 @@ import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.controllers.disruption.EffectivePolicy;
+import dev.skep.controllers.disruption.StopCause;
+import dev.skep.controllers.disruption.StopDecision;
+import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.ReleaseSummary;
 import dev.skep.controllers.health.ServiceProgress;
 import dev.skep.controllers.health.ServiceWaitReason;
 import dev.skep.controllers.health.TaskCounts;
 import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.Probations;
-import java.math.BigDecimal;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -94,31 +96,24 @@ public final class ServiceViews {
   }
 
   private static boolean startsFirst(ClusterState state, Service service) {
-    ServiceSpec spec = revision(state, service).spec();
-    return EffectivePolicy.of(state, service.id(), spec, service.update()).order()
-        == ServiceSpec.UpdatePolicy.Order.START_FIRST;
+    return ReleaseSummary.startsFirst(state, service)
+        && state
+            .tasksOfService(service.id())
+            .filter(Task::isServing)
+            .allMatch(task ->
+                Optional.ofNullable(task.node()).flatMap(state::node).stream()
+                    .map(node -> StopRules.decide(state, new StopCause.Drain(node), task))
+                    .noneMatch(it ->
+                        it instanceof StopDecision.Now || it instanceof StopDecision.WithinBudget));
   }
 
   private static @Nullable String releases(ClusterHealth health, Service service) {
     ClusterState state = health.state();
-    ServiceSpec spec = revision(state, service).spec();
-    if (spec.releaseDefaults() == null) {
-      return null;
-    }
-    boolean hasData = TaskData.of(state, service.id(), spec).isKept();
-    List<String> parts = new ArrayList<>();
-    parts.add(startsFirst(state, service) ? "start-first" : "stop-first");
-    if (hasData && spec.defaulted().failureAction()) {
-      parts.add("no automatic rollback after a new image has run on the data");
-    }
-    if (spec.rollout() != null) {
-      BigDecimal percent = BigDecimal.valueOf(spec.rollout().maxErrorRate()).movePointRight(2);
-      parts.add("error rate of at most " + percent.stripTrailingZeros().toPlainString() + "%");
-    }
+    List<String> parts = new ArrayList<>(ReleaseSummary.of(state, service));
     Probations.end(state, service, health.now())
         .map(end -> "on probation until " + end.truncatedTo(ChronoUnit.SECONDS))
         .ifPresent(parts::add);
-    return String.join("; ", parts);
+    return parts.isEmpty() ? null : String.join("; ", parts);
   }
 
   private static @Nullable String imageUpdates(ClusterHealth health, Service service) {

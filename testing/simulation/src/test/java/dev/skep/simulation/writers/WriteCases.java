@@ -23,9 +23,9 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.controllers.placement.NodeEligibility;
-import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
+import dev.skep.simulation.TaskOracle;
 import dev.skep.simulation.writers.WriterTable.WriteCase;
 import java.util.Arrays;
 import java.util.List;
@@ -208,11 +208,11 @@ final class WriteCases {
     return state.spec(service).filter(ServiceSpec::isJob).isPresent();
   }
 
-  private static String replacementCondition(PlacedTask current, ClusterState state) {
-    if (current.needsReplacement()) {
+  private static String replacementCondition(Task current, ClusterState state) {
+    if (TaskOracle.isDead(state, current)) {
       return "replaces a dead task";
     }
-    return runsCurrentSpec(current.task(), state) ? "replaces an evicted task" : "the spec changed";
+    return runsCurrentSpec(current, state) ? "replaces an evicted task" : "the spec changed";
   }
 
   private static boolean runsCurrentSpec(Task task, ClusterState state) {
@@ -285,15 +285,15 @@ final class WriteCases {
 
   private static boolean isDead(Id task, ClusterState state) {
     return newestDesiredTask(state, SlotId.of(state.task(task).orElseThrow()))
-        .filter(placed -> placed.task().id().equals(task))
-        .filter(PlacedTask::needsReplacement)
+        .filter(it -> it.id().equals(task) && TaskOracle.isDead(state, it))
         .isPresent();
   }
 
   /** Returns the newest task in a slot that should be running. */
-  private static Optional<PlacedTask> newestDesiredTask(ClusterState state, SlotId slot) {
+  private static Optional<Task> newestDesiredTask(ClusterState state, SlotId slot) {
     return Slot.of(state, slot).tasks().reversed().stream()
-        .filter(placed -> placed.task().shouldRun())
+        .map(placed -> placed.task())
+        .filter(Task::shouldRun)
         .findFirst();
   }
 }

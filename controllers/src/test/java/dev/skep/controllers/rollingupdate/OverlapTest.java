@@ -1,0 +1,89 @@
+package dev.skep.controllers.rollingupdate;
+
+import static dev.skep.controllers.rollingupdate.UpdateFixtures.MONITOR_PERIOD;
+import static dev.skep.controllers.rollingupdate.UpdateFixtures.NEW_IMAGE;
+import static dev.skep.controllers.rollingupdate.UpdateFixtures.UPDATE;
+import static dev.skep.controllers.rollingupdate.UpdateFixtures.WEB;
+import static dev.skep.controllers.rollingupdate.UpdateFixtures.runningService;
+import static dev.skep.controllers.rollingupdate.UpdateFixtures.status;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
+import dev.skep.api.model.ReleaseDefaults;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.ClusterFixture;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests how long the old task on node a stays beside its replacement on node b. */
+class OverlapTest {
+  private final ClusterFixture fixture =
+      runningService(
+          1,
+          spec ->
+              spec.withReleaseDefaults(ReleaseDefaults.ALL)
+                  .withUpdate(
+                      spec.update()
+                          .withOrder(Order.START_FIRST)
+                          .withOnFailure(FailureAction.ROLLBACK)));
+
+  private void release() {
+    fixture.finalizeUpgrade();
+    fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    fixture.placeTask(fixture.newestTask("web", 1), "b", TaskState.RUNNING);
+    reportClosed("b", fixture.newestTask("web", 1));
+  }
+
+  private void reportClosed(String node, Task... tasks) {
+    List<ClosedPort> ports =
+        Stream.of(tasks)
+            .map(it -> new ClosedPort(WEB, 80, List.of(), false, List.of(it.id())))
+            .toList();
+    NodeNetworkStatus status = NodeNetworkStatus.healthy(1500).withClosedPorts(ports);
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id(node), fixture.node(node).description().withNetwork(status)));
+  }
+
+  private boolean oldTaskStaysAfter(Duration time) {
+    fixture.advanceTime(time);
+    fixture.reconcile(UPDATE, WEB);
+    return fixture.oldestTask("web", 1).shouldRun();
+  }
+
+  @Test
+  void oldTaskServesUntilThePortIsOpen() {
+    release();
+
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(4))).isTrue();
+    assertThat(fixture.state().waitMessage(WEB)).contains("to listen on port 80");
+
+    reportClosed("b");
+    assertThat(oldTaskStaysAfter(Duration.ZERO)).isFalse();
+  }
+
+  @Test
+  void releaseThatNeverOpensItsPortFails() {
+    release();
+
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(5))).isTrue();
+    assertThat(status(fixture).awaitsRollback()).isTrue();
+    assertThat(status(fixture).message()).contains("not listening on the routed port 80");
+  }
+
+  @Test
+  void portThatTheOldTaskLacksTooDelaysNothing() {
+    release();
+    reportClosed("a", fixture.oldestTask("web", 1));
+
+    assertThat(oldTaskStaysAfter(MONITOR_PERIOD)).isFalse();
+  }
+}
