@@ -20,8 +20,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupCoverage;
-import dev.skep.controllers.volume.CleanupPlanner;
-import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
+import dev.skep.api.volume.IncompleteCopies;
+import dev.skep.api.volume.IncompleteCopies.FailedDownload;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +61,7 @@ final class BackupRules {
   /** Deletes a backup. Its snapshots remain in the repository. */
   static void delete(ClusterState state, TransactionBuilder tx, ScheduledBackup backup) {
     requireNoRestore(backup, "delete");
-    for (FailedDownload download : CleanupPlanner.failedDownloads(state, backup)) {
+    for (FailedDownload download : IncompleteCopies.failedDownloads(state, backup)) {
       String name = download.copy().name();
       Node node = download.copy().node();
       String problem =

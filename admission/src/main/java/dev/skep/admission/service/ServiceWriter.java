@@ -12,20 +12,17 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
-import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.AbandonedVolumes;
-import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.health.ReleaseSummary;
 import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.ServiceSlots;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -99,7 +96,9 @@ public final class ServiceWriter {
         keepsRollbackTarget(state, service, current, spec)
             ? revised.withPreviousRevision(service.previousRevision())
             : revised,
-        replacesTasks && !spec.isTriggeredJob() && (resume || !keepsTasks(state, service, spec)),
+        replacesTasks
+            && !spec.isTriggeredJob()
+            && (resume || !ReleaseSummary.keepsTasks(state, service, spec)),
         fields);
     tx.reportRemovals(Removals.ofUpdate(state, current, spec));
     return next;
@@ -190,24 +189,5 @@ public final class ServiceWriter {
   private static void warn(TransactionBuilder tx, Stream<String> messages) {
     messages.forEach(
         message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_USAGE, message, false)));
-  }
-
-  /** Returns whether a spec changes only constraints, which the nodes of all tasks satisfy. */
-  private static boolean keepsTasks(ClusterState state, Service service, ServiceSpec spec) {
-    List<Constraint> constraints = Constraint.of(spec);
-    return !spec.isJob()
-        && state.spec(service.id()).filter(spec::hasSameTaskConfigExceptConstraints).isPresent()
-        && spec.task().placement().affinity().isEmpty()
-        && spec.task().placement().antiAffinity().isEmpty()
-        && state.tasksOfService(service.id()).anyMatch(Task::shouldRun)
-        && state
-            .tasksOfService(service.id())
-            .filter(Task::shouldRun)
-            .allMatch(task ->
-                task.state() == TaskState.RUNNING
-                    && Optional.ofNullable(task.node())
-                        .flatMap(state::node)
-                        .filter(node -> constraints.stream().allMatch(it -> it.matches(node)))
-                        .isPresent());
   }
 }

@@ -23,6 +23,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.volume.BackupTargets;
+import dev.skep.api.volume.IncompleteCopies;
+import dev.skep.api.volume.IncompleteCopies.FailedDownload;
 import dev.skep.api.volume.RestoreGroups;
 import dev.skep.api.volume.RestorePhases;
 import dev.skep.api.volume.Standbys;
@@ -33,8 +35,6 @@ import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.VolumeDisruption;
-import dev.skep.controllers.volume.CleanupPlanner;
-import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -180,7 +180,7 @@ public final class VolumeRestoreAdmission {
     }
     List<VolumeRestore> restores = new ArrayList<>(backup.restores());
     List<Id> awaitingCleanup =
-        CleanupPlanner.failedDownloads(state, backup).stream()
+        IncompleteCopies.failedDownloads(state, backup).stream()
             .map(FailedDownload::restore)
             .toList();
     while (restores.size() + count > ScheduledBackup.MAX_RESTORES) {

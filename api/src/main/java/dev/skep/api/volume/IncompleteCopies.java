@@ -5,7 +5,9 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.StoredVolume;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -70,5 +72,32 @@ public final class IncompleteCopies {
             .flatMap(ScheduledBackup::activeRestores)
             .filter(restore -> restore.node().equals(node))
             .anyMatch(it -> it.volume().equals(name) || it.stagingVolume().equals(name));
+  }
+
+  /**
+   * The staging volume of a restore that has failed before its switch, and so has no other data.
+   *
+   * @param restore the ID of the restore
+   */
+  public record FailedDownload(IncompleteCopy copy, Id restore) {
+    /** Returns whether a node's engine still has this copy under its name. */
+    public boolean matches(StoredVolume observed) {
+      return observed.incomplete() && observed.copy().equals(copy.id());
+    }
+  }
+
+  /**
+   * Returns the downloads that a backup's failed restores have left on any node. Only the record of
+   * a restore proves that its staging volume has no other data, so it must outlive the download.
+   */
+  public static List<FailedDownload> failedDownloads(ClusterState state, ScheduledBackup backup) {
+    return backup.restores().stream()
+        .filter(VolumeRestore::hasFailedBeforeSwitch)
+        .flatMap(restore ->
+            all(state).stream()
+                .filter(copy -> copy.name().equals(restore.stagingVolume()))
+                .filter(copy -> copy.id().startsWith(restore.id().toString()))
+                .map(copy -> new FailedDownload(copy, restore.id())))
+        .toList();
   }
 }

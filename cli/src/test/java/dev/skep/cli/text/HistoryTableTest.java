@@ -54,7 +54,8 @@ class HistoryTableTest {
   @Test
   void truncatesLongChangesUnlessFullOutputIsRequested() {
     List<StackView.Revision> revisions = List.of(revision(1, true, "x".repeat(500)));
-    assertThat(HistoryTable.of(revisions, NOW, false).toString()).endsWith("x…\n");
+    assertThat(HistoryTable.of(revisions, NOW, false).toString())
+        .endsWith("x…" + "x".repeat(36) + "\n");
     assertThat(HistoryTable.of(revisions, NOW, true).toString())
         .contains("2026-11-20T11:56:40Z")
         .endsWith("x".repeat(500) + "\n");

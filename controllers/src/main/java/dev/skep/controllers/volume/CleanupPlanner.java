@@ -1,16 +1,14 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
-import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.IncompleteCopies;
+import dev.skep.api.volume.IncompleteCopies.FailedDownload;
 import dev.skep.api.volume.IncompleteCopies.IncompleteCopy;
 import dev.skep.api.volume.OwnedVolumes;
 import dev.skep.api.volume.OwnedVolumes.Copy;
@@ -60,39 +58,12 @@ public final class CleanupPlanner {
                     && it.name().equals(observed.name()));
   }
 
-  /**
-   * The staging volume of a restore that has failed before its switch, and so has no other data.
-   *
-   * @param restore the ID of the restore
-   */
-  public record FailedDownload(IncompleteCopy copy, Id restore) {
-    /** Returns whether a node's engine still has this copy under its name. */
-    public boolean matches(StoredVolume observed) {
-      return observed.incomplete() && observed.copy().equals(copy.id());
-    }
-  }
-
   /** Returns the failed downloads on the nodes that are ready. */
   public static List<FailedDownload> failedDownloads(ClusterState state) {
     return state
         .backups()
-        .flatMap(backup -> failedDownloads(state, backup).stream())
+        .flatMap(backup -> IncompleteCopies.failedDownloads(state, backup).stream())
         .filter(it -> it.copy().node().status().state() == Node.State.READY)
-        .toList();
-  }
-
-  /**
-   * Returns the downloads that a backup's failed restores have left on any node. Only the record of
-   * a restore proves that its staging volume has no other data, so it must outlive the download.
-   */
-  public static List<FailedDownload> failedDownloads(ClusterState state, ScheduledBackup backup) {
-    return backup.restores().stream()
-        .filter(VolumeRestore::hasFailedBeforeSwitch)
-        .flatMap(restore ->
-            IncompleteCopies.all(state).stream()
-                .filter(copy -> copy.name().equals(restore.stagingVolume()))
-                .filter(copy -> copy.id().startsWith(restore.id().toString()))
-                .map(copy -> new FailedDownload(copy, restore.id())))
         .toList();
   }
 

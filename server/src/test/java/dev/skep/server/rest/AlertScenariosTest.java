@@ -215,6 +215,27 @@ class AlertScenariosTest {
   }
 
   @Test
+  void releaseThatFailsItsProbationSendsOneAlert() throws Exception {
+    cli.runOk("apply", "-f", "chat.yml");
+    for (int version = 1; version <= 2; version++) {
+      cli.write(
+          "app.yml",
+          "name: app\nservices: {web: {image: 'web:%d', deploy: {update_config: {monitor: 10ms}}}}"
+              .formatted(version));
+      cli.runOk("apply", "-f", "app.yml");
+      lead(20);
+    }
+
+    manager.crashImage("web:2");
+    lead(900);
+
+    assertThat(received)
+        .singleElement()
+        .asString()
+        .contains("[FIRING] service app_web", "RolledBack", "during probation");
+  }
+
+  @Test
   void crashLoopHasEventsAndReachesALaterNotificationOnce() throws Exception {
     cli.runOk("service", "create", "--detach", "--name", "web", "web:1");
     lead(30);

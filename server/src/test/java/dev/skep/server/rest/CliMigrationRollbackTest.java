@@ -164,7 +164,7 @@ class CliMigrationRollbackTest {
     cli.manager().completeRunningTasks("s_migrate");
     cli.revision();
 
-    cli.runOk("stack", "rollback", "-d", "s");
+    cli.runOk("stack", "rollback", "s");
 
     assertThat(active("s_migrate")).isEmpty();
   }

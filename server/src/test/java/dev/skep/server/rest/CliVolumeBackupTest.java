@@ -18,7 +18,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.volume.CleanupPlanner;
+import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -617,7 +617,7 @@ class CliVolumeBackupTest {
       manager.volumes(SELF).setBusy(false);
     }
 
-    Polling.until(() -> CleanupPlanner.failedDownloads(state(), backup()).isEmpty());
+    Polling.until(() -> IncompleteCopies.failedDownloads(state(), backup()).isEmpty());
     assertThat(volumesOn(SELF)).hasSize(1);
     assertThat(manager.volumes(SELF).get(name)).isEqualTo(NEWER);
   }

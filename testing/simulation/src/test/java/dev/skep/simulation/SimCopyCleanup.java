@@ -2,9 +2,9 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.IncompleteCopies.FailedDownload;
 import dev.skep.controllers.volume.CleanupPlanner;
 import dev.skep.controllers.volume.CleanupPlanner.Abandoned;
-import dev.skep.controllers.volume.CleanupPlanner.FailedDownload;
 import dev.skep.controllers.volume.CleanupPlanner.Inspection;
 import java.util.List;
 import java.util.Objects;

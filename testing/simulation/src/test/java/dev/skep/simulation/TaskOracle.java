@@ -30,7 +30,8 @@ public final class TaskOracle {
     return task.node() != null && nodeOf(state, task).filter(node -> !node.isDown()).isEmpty();
   }
 
-  static boolean isDrained(ClusterState state, Task task) {
+  /** Returns whether a task is on a node that is drained or shuts down. */
+  public static boolean isDrained(ClusterState state, Task task) {
     return nodeOf(state, task).filter(Node::isDrained).isPresent();
   }
 

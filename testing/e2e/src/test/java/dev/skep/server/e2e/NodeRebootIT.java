@@ -60,6 +60,35 @@ class NodeRebootIT {
   }
 
   @Test
+  void rebootHandsAVolumeOverToItsStandby() {
+    run(
+        """
+        cat > db.yml <<'END'
+        name: db
+        services:
+          db:
+            image: busybox:1.37-musl
+            entrypoint: [sh, -c, 'trap "echo stopped >> /data/log; exit" TERM; echo started >> /data/log; sleep 9999 & wait']
+            volumes: ["data:/data"]
+            x-skep: {standby: {every: 1h}}
+            deploy: {placement: {constraints: ["node.hostname != node-1", "node.hostname != node-2"]}}
+        volumes: {data: {}}
+        END
+        skep apply -f db.yml; skep wait volume db_data
+        """);
+    String locate = "skep service ps --filter desired-state=running --format '{{.Node}}' db_db";
+    String primary = run(locate);
+
+    hosts.reboot(Integer.parseInt(primary.substring("node-".length())));
+    run("skep wait node; skep wait service db_db");
+
+    assertThat(run(locate)).isNotEqualTo(primary);
+    assertThat(run("skep exec db_db cat /data/log").lines())
+        .containsExactly("started", "stopped", "started");
+    run("skep wait volume db_data; skep stack rm db");
+  }
+
+  @Test
   void slowRestartOfDaemonKeepsItsTasks() {
     spreadTasksTo(WORKER);
     String before = hosts.root(WORKER, "docker ps -q");

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Measures what a standby costs PostgreSQL: the throughput of pgbench with and without one, and the
@@ -58,7 +59,21 @@ public final class StandbyBenchmark {
           environment: {PGHOST: db, PGUSER: postgres, PGPASSWORD: postgres}
           volumes: ["%2$s:/shared"]
           deploy: {placement: {constraints: ["node.hostname == node-1"]}}
-      volumes: {data: {}}
+      %4$s
+      volumes: {data: {}, files: {}}
+      """;
+
+  /** An application that runs the probe, and has a volume with a standby of its own. */
+  private static final String APPLICATION =
+      """
+        app:
+          image: %1$s
+          entrypoint: [sh, -c, 'trap exit TERM; . /shared/probe']
+          environment: {PGHOST: db, PGUSER: postgres, PGPASSWORD: postgres}
+          depends_on: [db]
+          volumes: ["files:/files", "%2$s:/shared"]
+          deploy: {placement: {constraints: ["node.hostname != node-1"]}}
+          x-skep: {data: {/shared: shared}, %3$s}
       """;
 
   /**
@@ -94,8 +109,9 @@ public final class StandbyBenchmark {
   /**
    * Prints and records the results.
    *
-   * @param arguments the parts ({@code pgbench}, {@code drain}) separated by commas, the size of
-   *     the database in megabytes, the standby's interval in seconds, and the number of drains
+   * @param arguments the parts ({@code pgbench}, {@code drain}, {@code application}) separated by
+   *     commas, the size of the database in megabytes, the standby's interval in seconds, and the
+   *     number of drains
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     List<String> parts = List.of(arguments[0].split(","));
@@ -112,7 +128,10 @@ public final class StandbyBenchmark {
             benchmark.compareThroughput(megabytes);
           }
           if (parts.contains("drain")) {
-            benchmark.compareInterruptions(Integer.parseInt(arguments[3]));
+            benchmark.compareDatabase(Integer.parseInt(arguments[3]));
+          }
+          if (parts.contains("application")) {
+            benchmark.compareApplication(Integer.parseInt(arguments[3]));
           }
         });
   }
@@ -126,9 +145,16 @@ public final class StandbyBenchmark {
   }
 
   private void apply(boolean standby) throws IOException {
+    apply(standby, "");
+  }
+
+  private void apply(boolean standby, String application) throws IOException {
     String extension = standby ? "standby: {every: %ds}".formatted(interval.toSeconds()) : "";
     Path stack =
-        Files.writeString(shared.resolve("stack.yml"), STACK.formatted(image, shared, extension));
+        Files.writeString(
+            shared.resolve("stack.yml"),
+            STACK.formatted(
+                image, shared, extension, application.formatted(image, shared, extension)));
     skep(manager, "apply", "--wait", "-f", stack.toString()).orThrow();
   }
 
@@ -175,29 +201,57 @@ public final class StandbyBenchmark {
     return Double.parseDouble(result.group(1));
   }
 
-  private void compareInterruptions(int rounds) throws IOException {
-    // Otherwise, the first restart would write out the changes of pgbench.
-    client("psql -qXc checkpoint");
+  private void compareDatabase(int rounds) throws IOException {
     apply(true);
-    Files.createFile(shared.resolve("log"));
+    Files.writeString(shared.resolve("log"), "");
     manager.docker("exec", "--detach", clientContainer(), "sh", "-c", PROBE).orThrow();
+    compareInterruptions("", rounds, List.of(volume), SERVICE);
+    manager.docker("rm", "--force", clientContainer()).orThrow();
+  }
+
+  private void compareApplication(int rounds) throws IOException {
+    Files.writeString(shared.resolve("log"), "");
+    Files.writeString(shared.resolve("probe"), PROBE);
+    apply(true, APPLICATION);
+    StandbyVolume files = new StandbyVolume(cluster, manager, "pg_files");
+    files.awaitRoundAfter(Instant.MIN, Benchmarks.TIMEOUT);
+    if (!files.primary().equals(volume.primary())) {
+      skep(manager, "volume", "switchover", "pg_files").orThrow();
+    }
+    compareInterruptions(
+        " of an application and its database", rounds, List.of(volume, files), SERVICE, "pg_app");
+  }
+
+  private void compareInterruptions(
+      String subject, int rounds, List<StandbyVolume> volumes, String... services) {
+    // Otherwise, the first restart would write out the changes of pgbench.
+    skep(manager, "exec", SERVICE, "psql", "-Upostgres", "-qXc", "checkpoint").orThrow();
+    String[] restart =
+        Stream.concat(Stream.of("service", "restart"), Stream.of(services)).toArray(String[]::new);
     List<Double> restarts = new ArrayList<>();
     List<Double> drains = new ArrayList<>();
     Instant switchover = Instant.MIN;
     for (int round = 0; round < rounds; round++) {
       // The first round after a switchover would slow down the restart.
-      volume.awaitRoundAfter(switchover, Benchmarks.TIMEOUT);
-      restarts.add(interruption("service", "update", "--force", SERVICE));
+      for (StandbyVolume each : volumes) {
+        each.awaitRoundAfter(switchover, Benchmarks.TIMEOUT);
+      }
+      restarts.add(interruption(restart));
       String node = volume.primary().name();
       drains.add(interruption("node", "drain", node));
-      switchover = volume.awaitRoundAfter(Instant.MIN);
+      switchover =
+          volumes.stream()
+              .map(it -> it.awaitRoundAfter(Instant.MIN))
+              .max(Instant::compareTo)
+              .orElseThrow();
       skep(manager, "node", "update", "--availability=active", node).orThrow();
     }
     double ratio = median(drains) / median(restarts);
     System.out.printf(
-        "interruption: drain %.2f s, restart %.2f s, ratio %.2f%n",
-        median(drains), median(restarts), ratio);
-    MeasurementLog.cost("standby: interruption by a drain / by a restart", ratio);
+        "interruption%s: drain %.2f s, restart %.2f s, ratio %.2f%n",
+        subject, median(drains), median(restarts), ratio);
+    MeasurementLog.cost(
+        "standby: interruption%s by a drain / by a restart".formatted(subject), ratio);
   }
 
   /** Runs a command, and returns the longest gap between two of the probe's inserts in seconds. */

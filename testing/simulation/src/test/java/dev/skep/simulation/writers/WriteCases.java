@@ -264,7 +264,8 @@ final class WriteCases {
     if (Slot.of(state, SlotId.of(task)).isMoving()) {
       return "shutdown: a move ended";
     }
-    if (isOnIneligibleNode(task, state)) {
+    if (isOnIneligibleNode(task, state)
+        && (!TaskOracle.isDrained(state, task) || TaskOracle.isDead(state, task))) {
       return job ? "shutdown: job node ineligible" : "shutdown: node ineligible";
     }
     if (isDead(task.id(), state)) {
