@@ -111,10 +111,12 @@ public record Switchover(
 
   /** Returns whether a switchover from a node that shuts down is in progress, or about to begin. */
   public static boolean isAwaitedBy(ClusterState state, Node source) {
-    return from(state, source).stream()
-        .anyMatch(it ->
-            it.volumes.stream().anyMatch(Switchovers::isInProgress)
-                || (it.followsDrain() && it.volumes.stream().noneMatch(Volume::isRelocating)));
+    return state
+            .standbyVolumes()
+            .anyMatch(it -> source.id().equals(it.node()) && Switchovers.isInProgress(it))
+        || from(state, source).stream()
+            .anyMatch(
+                it -> it.followsDrain() && it.volumes.stream().noneMatch(Volume::isRelocating));
   }
 
   /** Returns whether a drain of the node moves these volumes without any further request. */
