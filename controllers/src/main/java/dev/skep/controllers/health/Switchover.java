@@ -106,7 +106,15 @@ public record Switchover(
         return standby.failure();
       }
     }
-    return Standbys.findStartProblem(state, group.volumes());
+    // After a recovery of the cluster, such a node can have a later copy.
+    return state.nodesById().stream()
+        .filter(Node::isAwaited)
+        .findFirst()
+        .map(it ->
+            ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE
+                .of(it.meta().name())
+                .causedBy(ReasonCode.NODE_DISCONNECTED.of("")))
+        .or(() -> Standbys.findStartProblem(state, group.volumes()));
   }
 
   /** Returns whether a switchover from a node that shuts down is in progress, or about to begin. */
