@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -39,6 +41,7 @@ class ScriptedReleaseSimulationTest implements ScriptedSimulation<Script> {
   public List<Consumer<Script>> scripts() {
     return List.of(
         ScriptedReleaseSimulationTest::oldTaskSurvivesAReleaseThatExitsSoon,
+        ScriptedReleaseSimulationTest::oldTaskSurvivesAReleaseThatOpensNoPort,
         ScriptedReleaseSimulationTest::lateCrashesRollTheReleaseBack,
         ScriptedReleaseSimulationTest::crashesOfOneReplicaDoNotFailTheRelease,
         ScriptedReleaseSimulationTest::releaseStaysIfItsPredecessorCrashedToo,
@@ -68,6 +71,23 @@ class ScriptedReleaseSimulationTest implements ScriptedSimulation<Script> {
     crashNewTasks(script, 3_000);
     script.awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
 
+    assertThat(script.running()).isEqualTo(old);
+  }
+
+  private static void oldTaskSurvivesAReleaseThatOpensNoPort(Script script) {
+    script.deploy(web());
+    List<Task> old = script.running();
+    script.commit(script.apply(web(NEW_IMAGE)));
+    script.await("the new task runs", () -> script.running().size() == 2);
+    Task next = script.running().stream().filter(it -> !old.contains(it)).findFirst().orElseThrow();
+    ClosedPort closed = new ClosedPort(next.service(), 80, List.of(), false, List.of(next.id()));
+
+    script
+        .hostOf(next)
+        .setNetworkStatus(NodeNetworkStatus.healthy(1500).withClosedPorts(List.of(closed)));
+    script.world().runFor(300_000);
+
+    script.awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
     assertThat(script.running()).isEqualTo(old);
   }
 
@@ -111,19 +131,22 @@ class ScriptedReleaseSimulationTest implements ScriptedSimulation<Script> {
   }
 
   private static void orderGivesWayWithoutRoom(Script script) {
-    int nodes = script.state().nodesById().size();
+    // The ingress network of some seeds has no room for a task on every node.
+    Node node = script.state().nodesById().getLast();
+    List<String> others =
+        List.of("node.hostname != " + script.state().nodesById().getFirst().meta().name());
+    int nodes = script.state().nodesById().size() - 1;
     SpecModifier full =
         spec ->
             SpecModifier.applyAll(
                 spec,
                 SpecModifier.replicas(nodes),
-                SpecModifier.placement(new TaskSpec.Placement(List.of(), List.of(), 1, List.of())));
+                SpecModifier.placement(new TaskSpec.Placement(others, List.of(), 1, List.of())));
     script.deploy(web(full));
 
     script.deploy(web(full, NEW_IMAGE));
     assertThat(script.running()).hasSize(nodes);
 
-    Node node = script.state().nodesById().getLast();
     script.commit(NodeOperations.availability(node, Node.Availability.DRAIN));
     script.await("the task stops", () -> script.running().size() == nodes - 1);
   }

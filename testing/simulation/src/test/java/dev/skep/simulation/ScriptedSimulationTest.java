@@ -455,6 +455,9 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
 
     void deploy(ServiceSpec... specs) {
       commit(apply(specs));
+      if (state().stackByName(STACK).isEmpty()) {
+        throw new InvariantViolation("the apply is accepted", STACK);
+      }
       await("the stack converges", () -> outcome() == RolloutOutcome.CONVERGED);
     }
 

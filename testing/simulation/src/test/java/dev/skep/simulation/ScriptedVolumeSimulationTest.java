@@ -6,6 +6,7 @@ import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.SwitchoverAdmission;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
@@ -16,11 +17,14 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeHistory;
+import dev.skep.simulation.Invariant.Commit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -49,6 +53,8 @@ class ScriptedVolumeSimulationTest
           Script::backupWaitsForASlowStop,
           Script::saveIsRepeatedAfterATaskThatHasBeenDeleted,
           Script::failoverJustAfterASwitchoverPromotesTheFormerPrimary,
+          Script::rebootHandsOverToTheStandby,
+          Script::drainFormsNoMajority,
           Script::primaryThatGoesBackInTimeFailsOver,
           Script::firstRemedyIsASnapshotThatIsNewerThanTheStandby,
           script -> script.serviceThatCannotStartReturnsToThePrimary(false),
@@ -342,6 +348,50 @@ class ScriptedVolumeSimulationTest
       await("the copy is promoted", () -> hasOccurred("promoted the former primary"));
       awaitWriter(VOLUME);
       assertThat(host()).isSameAs(former);
+    }
+
+    void rebootHandsOverToTheStandby() {
+      SimHost primary = move();
+      addStandby(Duration.ofHours(1));
+      world.runFor(5_000);
+      SimVolume.Content latest = data().content;
+
+      primary.depart(Node.Departure.Kind.SHUTDOWN, _ -> primary.crash(false));
+
+      await("the host is off", () -> !primary.isUp());
+      assertThat(host()).isNotSameAs(primary);
+      awaitWriter(VOLUME);
+      assertThat(data().content.includes(latest)).as("all writes are in use").isTrue();
+    }
+
+    /** The only possible node of the standby has another of the three members. */
+    void drainFormsNoMajority() {
+      SimHost primary = host();
+      List<SimHost> others = world.hosts().stream().filter(it -> it != primary).toList();
+      SpecModifier member = it -> it.withDisruption(new DisruptionSpec(1, "quorum"));
+      ServiceOperations services = new ServiceOperations(world, world.generator());
+      for (SimHost host : others.subList(0, 2)) {
+        SpecModifier onHost = SpecModifier.constraints("node.hostname == " + host.name());
+        world.submit(
+            services.create(
+                SpecModifier.applyAll(Samples.spec("on-" + host.name(), 1), onHost, member)));
+      }
+      SpecModifier confined =
+          SpecModifier.constraints(
+              others.stream()
+                  .skip(1)
+                  .map(it -> "node.hostname != " + it.name())
+                  .toArray(String[]::new));
+      world.submit(services.update(VOLUME, it -> SpecModifier.applyAll(it, confined, member)));
+      world.runFor(30_000);
+      addStandby();
+
+      world.submit(VolumeOperations.setAvailability(primary.node(), Node.Availability.DRAIN));
+      world.runFor(60_000);
+
+      assertThat(host()).isSameAs(primary);
+      assertThat(binding().moveFailure())
+          .matches(it -> it.has(ReasonCode.SWITCHOVER_FORMS_MAJORITY));
     }
 
     void primaryThatGoesBackInTimeFailsOver() {
