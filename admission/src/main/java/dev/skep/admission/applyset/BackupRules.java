@@ -70,7 +70,9 @@ final class BackupRules {
       String command = "'skep volume rm --force %s'".formatted(name);
       if (!node.isDown()) {
         throw Rejection.failedPrecondition(
-            problem, "Wait until skep has deleted the volume, or run %s.".formatted(command));
+            problem,
+            "Wait until skep has deleted the volume. If it remains, %s shows why."
+                .formatted(command));
       }
       tx.warn(
           new AdmissionWarning(

@@ -1106,12 +1106,12 @@ public enum ReasonCode {
       "failure or early termination of task {task}[: {error}]"),
   PORT_AWAITED(
       "The old task keeps serving, because its replacement has not opened a routed port. The update fails at the deadline.",
-      "task, port, until",
-      "waiting until {until} for task {task} to listen on port {port}"),
+      "port, until, listening",
+      "the new task does not listen on port {port} yet[, only on {listening}]; the old task serves, and the update fails at {until}"),
   PORT_NOT_OPENED(
-      "A new task has not opened a routed port within five minutes. If it needs longer, define a health check with a `start_period`.",
-      "task, port",
-      "task {task} not listening on the routed port {port}"),
+      "A new task has not opened a routed port within three minutes. If it needs longer, define a health check with a `start_period`.",
+      "task, port, listening",
+      "task {task} not listening on the routed port {port}[, only on {listening}]"),
   READINESS_TIMED_OUT(
       "A new task has been unready for the start period of its readiness check. `task` is its ID.",
       "task, status",

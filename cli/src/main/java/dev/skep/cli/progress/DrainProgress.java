@@ -74,8 +74,13 @@ record DrainProgress(String task, State state, String detail) {
             .sorted(Comparator.comparing(TaskView::createdAt).reversed())
             .toList();
     Optional<TaskView> next = successors.stream().filter(DrainProgress::isDesired).findFirst();
+    // A release that was rolled back can have left a failed task after the original.
     Optional<String> failure =
-        successors.stream().map(TaskView::error).filter(error -> !error.isEmpty()).findFirst();
+        successors.stream()
+            .filter(task -> task.upToDate() || !original.upToDate())
+            .map(TaskView::error)
+            .filter(error -> !error.isEmpty())
+            .findFirst();
     if (tasks.stream()
         .anyMatch(task -> task.id().equals(original.id()) && task.state().equals("complete"))) {
       return new DrainProgress(original.name(), State.DONE, "completed");

@@ -105,6 +105,18 @@ class DrainCheckTest {
   }
 
   @Test
+  void ignoresTheFailureOfAReleaseThatWasRolledBack() {
+    String current = RUNNING.replace("}", ",\"upToDate\":true}");
+    String failed = task(2, "b", "shutdown", "failed", "").replace("}", ",\"error\":\"exit 1\"}");
+    String starting = task(3, "b", "running", "starting", "");
+    daemon.json("GET /tasks?node=a", 200, "[" + current + "]");
+
+    await(current + "," + failed + "," + starting);
+
+    assertThat(lines).containsExactly("web.1: still running; its replacement is starting on b");
+  }
+
+  @Test
   void showsThatJobIsFinishing() {
     String error = await(FINISHING, task(1, "a", "complete", "complete", ""));
 

@@ -10,6 +10,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
@@ -227,6 +228,10 @@ public final class RouteHealth {
   }
 
   private Optional<RouteCondition> port(Service service, int port) {
+    // The old task serves the route, and the update reports its wait.
+    if (state.waitReason(service.id()).filter(it -> it.has(ReasonCode.PORT_AWAITED)).isPresent()) {
+      return Optional.empty();
+    }
     List<Node> nodes =
         serviceNodes.computeIfAbsent(
             service.id(), _ -> nodesWithRunningTask(state, service).toList());

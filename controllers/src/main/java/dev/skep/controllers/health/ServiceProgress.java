@@ -185,7 +185,11 @@ public final class ServiceProgress {
         update != null && update.state() == UpdateStatus.State.ROLLBACK_STARTED
             ? update.message()
             : "",
-        slots.isEmpty() || waitsFor(ReasonCode.UPDATE_AWAITS_BUDGET) ? waitMessage() : "",
+        slots.isEmpty()
+                || waitsFor(ReasonCode.UPDATE_AWAITS_BUDGET)
+                || waitsFor(ReasonCode.PORT_AWAITED)
+            ? waitMessage()
+            : "",
         warning(),
         errorRates(),
         listedSlots(),
@@ -369,7 +373,9 @@ public final class ServiceProgress {
       return waitReason.orElseGet(ReasonCode.ERROR_RATE_PENDING::of).message();
     }
     String summary = describeCount();
-    if (isUpdateWaitingForNode() || (slots.isEmpty() && waitReason.isPresent())) {
+    if (isUpdateWaitingForNode()
+        || waitsFor(ReasonCode.PORT_AWAITED)
+        || (slots.isEmpty() && waitReason.isPresent())) {
       return summary + "; " + waitMessage();
     }
     return firstUnconvergedSlot().map(slot -> summary + "; " + describe(slot)).orElse(summary);

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -29,8 +30,11 @@ record Overlap(Optional<Instant> provenAt) {
   /** Limits how long a long monitoring period delays the other slots. */
   private static final Duration MAX_MONITOR = Duration.ofSeconds(30);
 
-  /** How long a task without a health check has to open the ports of its routes. */
-  private static final Duration PORT_TIMEOUT = Duration.ofMinutes(5);
+  /**
+   * How long a task without a health check has to open the ports of its routes. It is shorter than
+   * the time for which an apply waits.
+   */
+  private static final Duration PORT_TIMEOUT = Duration.ofMinutes(3);
 
   static Overlap of(Rollout rollout) {
     boolean applies =
@@ -45,9 +49,20 @@ record Overlap(Optional<Instant> provenAt) {
   }
 
   /** A routed port that a new task has not opened, unlike its predecessor. */
-  record AwaitedPort(Task task, int port, Instant deadline) {
+  record AwaitedPort(Task task, ClosedPort closed, Instant deadline) {
     Reason reason() {
-      return ReasonCode.PORT_AWAITED.of(task.id(), port, deadline.truncatedTo(ChronoUnit.SECONDS));
+      return ReasonCode.PORT_AWAITED.of(
+          closed.port(), deadline.truncatedTo(ChronoUnit.SECONDS), listening());
+    }
+
+    Reason failure() {
+      return ReasonCode.PORT_NOT_OPENED.of(task.id(), closed.port(), listening());
+    }
+
+    private String listening() {
+      return closed.listening().stream()
+          .map(port -> port == closed.port() ? port + " of another address" : port.toString())
+          .collect(Collectors.joining(", "));
     }
   }
 
@@ -76,16 +91,16 @@ record Overlap(Optional<Instant> provenAt) {
     Instant deadline =
         Objects.requireNonNull(next.task().status().runningSince()).plus(PORT_TIMEOUT);
     return closedPorts(next)
-        .filter(port -> closedPorts(slot.desiredTasks().getFirst()).noneMatch(port::equals))
+        .filter(it ->
+            closedPorts(slot.desiredTasks().getFirst()).noneMatch(old -> old.port() == it.port()))
         .map(port -> new AwaitedPort(next.task(), port, deadline))
         .findFirst();
   }
 
-  private static Stream<Integer> closedPorts(PlacedTask placed) {
+  private static Stream<ClosedPort> closedPorts(PlacedTask placed) {
     return placed.node().stream()
         .flatMap(node -> Stream.ofNullable(node.description().network()))
         .flatMap(network -> network.closedPorts().stream())
-        .filter(closed -> closed.tasks().contains(placed.task().id()))
-        .map(ClosedPort::port);
+        .filter(closed -> closed.tasks().contains(placed.task().id()));
   }
 }

@@ -118,10 +118,7 @@ final class UpdateSteps {
     Optional<Overlap.AwaitedPort> port =
         rollout.slots().stream().flatMap(slot -> overlap.awaitedPort(slot).stream()).findFirst();
     if (port.isPresent() && !now.isBefore(port.get().deadline())) {
-      return handleFailure(
-          rollout,
-          status,
-          ReasonCode.PORT_NOT_OPENED.of(port.get().task().id(), port.get().port()));
+      return handleFailure(rollout, status, port.get().failure());
     }
     Optional<Reason> undecided = service.reviewOrEmpty().result(ReasonCode.ERROR_RATE_UNDECIDED);
     if (undecided.isPresent() && status.isWatched()) {

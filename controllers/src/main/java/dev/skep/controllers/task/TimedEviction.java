@@ -1,5 +1,6 @@
 package dev.skep.controllers.task;
 
+import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -9,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -102,14 +104,21 @@ public record TimedEviction(
       // The job controller removes the tasks of an earlier run.
       return slot.isOfEarlierRun(task) ? Plan.empty() : Replacement.plan(slot, evicted);
     }
+    Service service = slot.service();
+    String message = "stopping task %s, because %s".formatted(slot.nameOf(task), cause());
+    Event event =
+        Event.of(
+            RestartController.EVENT_SOURCE,
+            Kind.SERVICE,
+            service.id(),
+            service.meta().name(),
+            EventReason.NODES_INELIGIBLE,
+            message);
     return Plan.of(
         preconditions(),
         List.of(
             new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN),
-            slot.event(
-                task,
-                EventReason.TASK_EVICTED,
-                "stopping task %s, because %s".formatted(slot.nameOf(task), cause()))));
+            new Mutation.EmitEvent(event)));
   }
 
   /** A stored deadline can move closer, but is never extended. */

@@ -63,8 +63,8 @@ class OverlapTest {
   void oldTaskServesUntilThePortIsOpen() {
     release();
 
-    assertThat(oldTaskStaysAfter(Duration.ofMinutes(4))).isTrue();
-    assertThat(fixture.state().waitMessage(WEB)).contains("to listen on port 80");
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(2))).isTrue();
+    assertThat(fixture.state().waitMessage(WEB)).contains("does not listen on port 80 yet");
 
     reportClosed("b");
     assertThat(oldTaskStaysAfter(Duration.ZERO)).isFalse();
@@ -74,7 +74,7 @@ class OverlapTest {
   void releaseThatNeverOpensItsPortFails() {
     release();
 
-    assertThat(oldTaskStaysAfter(Duration.ofMinutes(5))).isTrue();
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(3))).isTrue();
     assertThat(status(fixture).awaitsRollback()).isTrue();
     assertThat(status(fixture).message()).contains("not listening on the routed port 80");
   }

@@ -613,6 +613,8 @@ class CliVolumeBackupTest {
 
       assertThat(cli.skep("delete", "-f", "stack.yml").err())
           .contains(awaitRestore().stagingVolume(), "the download of a failed restore");
+      assertThat(cli.runOk("describe", "volume", awaitRestore().stagingVolume()))
+          .contains("incomplete");
     } finally {
       manager.volumes(SELF).setBusy(false);
     }

@@ -85,7 +85,7 @@ class ScriptedReleaseSimulationTest implements ScriptedSimulation<Script> {
     script
         .hostOf(next)
         .setNetworkStatus(NodeNetworkStatus.healthy(1500).withClosedPorts(List.of(closed)));
-    script.world().runFor(300_000);
+    script.world().runFor(170_000);
 
     script.awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
     assertThat(script.running()).isEqualTo(old);

@@ -19,6 +19,7 @@ import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.Relocation;
 import dev.skep.api.wire.rest.VolumeView;
@@ -96,8 +97,19 @@ public final class VolumeOperations {
     Store store = authorizer.cluster(Permission.CLUSTER_READ).store();
     return blocking(() -> {
       ClusterState state = fresh ? latest(store) : store.state();
+      // Only its engine shows the download of a restore.
+      List<Node> downloads =
+          IncompleteCopies.all(state).stream()
+              .filter(copy -> copy.name().equals(name) && state.volumeByName(name).isEmpty())
+              .map(IncompleteCopies.IncompleteCopy::node)
+              .toList();
       VolumeView view =
-          views(state, node -> sizes && !node.description().lacksLocalVolume(name)).of(name);
+          views(
+                  state,
+                  node ->
+                      downloads.contains(node)
+                          || (sizes && !node.description().lacksLocalVolume(name)))
+              .of(name);
       if (view.copies().isEmpty()) {
         throw VolumeLookup.notFound(state, name);
       }

@@ -130,6 +130,17 @@ class ReleasesIT {
   }
 
   @Test
+  void releaseThatNeverOpensItsPortIsRolledBack() {
+    Release release = release("closed", "VERSION=2 PORTS=9000 " + SERVE, "");
+
+    assertThat(release.apply().exitCode()).isEqualTo(3);
+    assertThat(release.apply().stdout()).contains("does not listen on port 8000 yet, only on 9000");
+    assertThat(release.apply().stderr()).contains("rolled back", "routed port 8000");
+    assertThat(release.failedRequests()).isZero();
+    awaitVersion("closed", 1);
+  }
+
+  @Test
   void newPortOfARouteAppliesOnlyToTheNewTask() {
     Release release =
         release(
