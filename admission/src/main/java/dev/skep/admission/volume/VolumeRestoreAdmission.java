@@ -169,7 +169,7 @@ public final class VolumeRestoreAdmission {
     return tx.build();
   }
 
-  /** Drops the oldest restores whose whole group has ended. Those that await a cleanup go last. */
+  /** Drops the oldest restores whose whole group has ended, preferring those without a download. */
   private static List<VolumeRestore> historyWithRoomFor(
       ClusterState state, ScheduledBackup backup, int count) {
     if (count > ScheduledBackup.MAX_RESTORES) {

@@ -331,7 +331,7 @@ final class UpdateSteps {
             .isPresent()) {
           changes.event(
               EventReason.UPDATE_PROGRESSING,
-              "stopping task %s first, because no node has room for its replacement beside it"
+              "stopping task %s first, because no node has room for both tasks"
                   .formatted(placed.task().shortName(service.meta().name())));
         }
       }

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how long the old task on node a stays beside its replacement on node b. */
+/** Tests how long the old task on node a overlaps its replacement on node b. */
 class OverlapTest {
   private final ClusterFixture fixture =
       runningService(

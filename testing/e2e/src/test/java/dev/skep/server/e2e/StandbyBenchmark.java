@@ -63,7 +63,7 @@ public final class StandbyBenchmark {
       volumes: {data: {}, files: {}}
       """;
 
-  /** An application that runs the probe, and has a volume with a standby of its own. */
+  /** An application that runs the probe, and also has a volume with a standby. */
   private static final String APPLICATION =
       """
         app:
