@@ -1,6 +1,7 @@
 package dev.skep.agent.proxy;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
@@ -19,10 +20,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,10 +52,13 @@ public final class RoutedPortMonitor {
   private final Runnable onChange;
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private volatile List<NodeNetworks.Service> routed = List.of();
-  private volatile List<ClosedPort> closed = List.of();
+  private volatile Result result = new Result(List.of(), List.of());
 
   /** Only accessed by ticks, which never overlap. */
   private Map<Target, Check> checks = Map.of();
+
+  /** The closed ports, and the tasks that have no port whose state is still unknown. */
+  private record Result(List<ClosedPort> closed, List<Id> checked) {}
 
   private record Target(Id service, Id task, int pid, Ipv4 address, int port) {}
 
@@ -61,8 +67,10 @@ public final class RoutedPortMonitor {
    *
    * @param next the time of the next check, or {@link Instant#MAX} if the port is open
    * @param problem the entry to report, or null if there is none
+   * @param starting whether the port is closed, but the task still has time to open it
    */
-  private record Check(Instant first, Instant next, @Nullable ClosedPort problem) {}
+  private record Check(
+      Instant first, Instant next, @Nullable ClosedPort problem, boolean starting) {}
 
   /**
    * Creates an idle monitor.
@@ -70,7 +78,7 @@ public final class RoutedPortMonitor {
    * @param proc the mount point of the proc file system
    * @param tasks supplies the current statuses of this node's tasks
    * @param scheduler runs a blocking action at a given time
-   * @param onChange called when {@link #closedPorts} changes
+   * @param onChange called when the result of a check changes
    */
   public RoutedPortMonitor(
       Path proc,
@@ -87,7 +95,16 @@ public final class RoutedPortMonitor {
 
   /** Returns the closed ports in a stable order, with one entry for each service and port. */
   public List<ClosedPort> closedPorts() {
-    return closed;
+    return result.closed();
+  }
+
+  /** Returns a status with the results of the latest check. */
+  public NodeNetworkStatus addTo(NodeNetworkStatus status) {
+    Result latest = result;
+    return status
+        .withClosedPorts(latest.closed())
+        .withChecksPorts(!routed.isEmpty())
+        .withCheckedTasks(latest.checked());
   }
 
   /** Sets the networks whose routed ports are checked. Does not block. */
@@ -102,7 +119,7 @@ public final class RoutedPortMonitor {
   }
 
   private void schedule() {
-    if (!(routed.isEmpty() && closed.isEmpty()) && scheduled.compareAndSet(false, true)) {
+    if (!(routed.isEmpty() && result.closed().isEmpty()) && scheduled.compareAndSet(false, true)) {
       scheduler.accept(clock.instant().plus(TICK_INTERVAL), this::tick);
     }
   }
@@ -118,8 +135,10 @@ public final class RoutedPortMonitor {
 
   private void checkAll(Instant now) {
     Map<Target, Check> current = new LinkedHashMap<>();
-    for (Target target : targets()) {
-      Check last = checks.getOrDefault(target, new Check(now, now, null));
+    List<NodeNetworks.Service> services = routed;
+    Map<Id, Task.Status> statuses = tasks.get();
+    for (Target target : targets(services, statuses)) {
+      Check last = checks.getOrDefault(target, new Check(now, now, null, true));
       current.put(target, now.isBefore(last.next()) ? last : check(target, last.first(), now));
     }
     checks = current;
@@ -131,16 +150,36 @@ public final class RoutedPortMonitor {
                 it -> problems.computeIfAbsent(it, _ -> new ArrayList<>()).add(target.task())));
     List<ClosedPort> found =
         problems.entrySet().stream().map(it -> it.getKey().withTasks(it.getValue())).toList();
-    if (!found.equals(closed)) {
-      closed = found;
+    Set<Id> starting =
+        current.entrySet().stream()
+            .filter(it -> it.getValue().starting())
+            .map(it -> it.getKey().task())
+            .collect(Collectors.toSet());
+    List<Id> checked =
+        services.stream()
+            .flatMap(service -> service.tasks().stream())
+            .filter(task ->
+                task.state() != NodeNetworks.Backend.State.UNREADY
+                    && isRunning(statuses.get(task.id())))
+            .map(NodeNetworks.Backend::id)
+            .filter(id -> !starting.contains(id))
+            .sorted()
+            .toList();
+    Result next = new Result(found, checked);
+    if (!next.equals(result)) {
+      result = next;
       onChange.run();
     }
   }
 
-  private List<Target> targets() {
-    Map<Id, Task.Status> statuses = tasks.get();
+  private static boolean isRunning(Task.@Nullable Status status) {
+    return status != null && status.state() == TaskState.RUNNING;
+  }
+
+  private static List<Target> targets(
+      List<NodeNetworks.Service> services, Map<Id, Task.Status> statuses) {
     List<Target> targets = new ArrayList<>();
-    for (NodeNetworks.Service service : routed) {
+    for (NodeNetworks.Service service : services) {
       for (NodeNetworks.Backend task : service.tasks()) {
         int pid = runningPid(statuses.get(task.id()));
         // The advice to change the route's port would break the replicas of a canary's service.
@@ -171,7 +210,7 @@ public final class RoutedPortMonitor {
     Optional<List<InetSocketAddress>> sockets =
         TaskListeners.read(proc.resolve(target.pid() + "/net"), target.address());
     if (sockets.isEmpty()) {
-      return new Check(first, next, null);
+      return new Check(first, next, null, false);
     }
     List<InetAddress> bound =
         sockets.get().stream()
@@ -180,7 +219,7 @@ public final class RoutedPortMonitor {
             .toList();
     String own = target.address().toString();
     if (bound.stream().anyMatch(ip -> ip.isAnyLocalAddress() || ip.getHostAddress().equals(own))) {
-      return new Check(first, Instant.MAX, null);
+      return new Check(first, Instant.MAX, null, false);
     }
     ClosedPort problem =
         new ClosedPort(
@@ -188,6 +227,7 @@ public final class RoutedPortMonitor {
             target.port(),
             sockets.get().stream().map(InetSocketAddress::getPort).toList(),
             !bound.isEmpty() && bound.stream().allMatch(InetAddress::isLoopbackAddress));
-    return new Check(first, next, now.isBefore(first.plus(GRACE_PERIOD)) ? null : problem);
+    boolean starting = now.isBefore(first.plus(GRACE_PERIOD));
+    return new Check(first, next, starting ? null : problem, starting);
   }
 }

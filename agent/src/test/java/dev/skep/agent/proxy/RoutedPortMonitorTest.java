@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.Task;
 import dev.skep.api.value.Ipv4;
@@ -112,6 +113,16 @@ class RoutedPortMonitorTest {
   }
 
   @Test
+  void taskCountsAsCheckedOnlyWhenItsPortIsOpenOrReported() throws IOException {
+    listen("tcp", "00000000:2328");
+    after(3);
+    assertThat(monitor.addTo(NodeNetworkStatus.healthy(1500)).checkedTasks()).isEmpty();
+
+    after(1);
+    assertThat(monitor.addTo(NodeNetworkStatus.healthy(1500)).checkedTasks()).containsExactly(TASK);
+  }
+
+  @Test
   void wrongPortIsReportedOnceAfterTheGracePeriod() throws IOException {
     listen("tcp", "00000000:2328", "0B00007F:A001");
 
@@ -139,7 +150,7 @@ class RoutedPortMonitorTest {
 
     listen(file);
     assertThat(after(60)).isEmpty();
-    assertThat(changes).isZero();
+    assertThat(changes).isEqualTo(1);
   }
 
   @ParameterizedTest

@@ -26,6 +26,9 @@ import java.util.Objects;
  * @param invalidRoutes the {@linkplain Route#name names} of the routes for which the node's proxy
  *     has received only invalid responses; at most {@link #MAX_INVALID_ROUTES}
  * @param floatingAddresses the status of each floating address that is assigned to the node
+ * @param checksPorts whether the node checks the routed ports of its tasks. It is not stored.
+ * @param checkedTasks the tasks whose routed ports are known to be open or are reported as closed.
+ *     They change with every task, and are not stored.
  */
 @Withers
 public record NodeNetworkStatus(
@@ -37,7 +40,9 @@ public record NodeNetworkStatus(
     List<Attachment> attachments,
     List<ClosedPort> closedPorts,
     List<String> invalidRoutes,
-    @SinceLevel(2) List<FloatingAddressStatus> floatingAddresses)
+    @SinceLevel(2) List<FloatingAddressStatus> floatingAddresses,
+    @SinceLevel(3) boolean checksPorts,
+    @SinceLevel(3) List<Id> checkedTasks)
     implements NodeNetworkStatusBuilder.With {
   /** Maximum number of routes that a node reports. The widest ranges are kept. */
   public static final int MAX_ROUTES = 256;
@@ -54,6 +59,8 @@ public record NodeNetworkStatus(
   /** Maximum number of invalid routes that a node reports. */
   public static final int MAX_INVALID_ROUTES = 64;
 
+  private static final int MAX_CHECKED_TASKS = 10_000;
+
   /** The length of the longest valid host and path, rounded up. */
   private static final int MAX_ROUTE_LENGTH = 512;
 
@@ -64,6 +71,7 @@ public record NodeNetworkStatus(
     conditions = limit(conditions, MAX_CONDITIONS);
     attachments = limit(attachments, MAX_ATTACHMENTS);
     closedPorts = limit(closedPorts, MAX_CLOSED_PORTS);
+    checkedTasks = limit(checkedTasks, MAX_CHECKED_TASKS);
     floatingAddresses = limit(floatingAddresses, FloatingAddress.MAX_ADDRESSES);
     invalidRoutes =
         limit(invalidRoutes, MAX_INVALID_ROUTES).stream()
@@ -79,7 +87,8 @@ public record NodeNetworkStatus(
   /** Returns the status of a node that has the given MTU, in bytes, and nothing else to report. */
   public static NodeNetworkStatus healthy(int mtu) {
     return new NodeNetworkStatus(
-        mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of(), List.of());
+        mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of(), List.of(), false,
+        List.of());
   }
 
   /**

@@ -258,7 +258,7 @@ public final class ServiceProgress {
     @Nullable UpdateStatus update = service.update();
     return update != null
         && update.state() == UpdateStatus.State.ROLLBACK_STARTED
-        && stateOfTasks().equals(ProgressView.STARTING);
+        && (stateOfTasks().equals(ProgressView.STARTING) || waitsFor(ReasonCode.NODE_CONNECTING));
   }
 
   private Optional<Reason> requestProblem() {

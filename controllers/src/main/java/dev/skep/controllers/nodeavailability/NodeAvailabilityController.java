@@ -455,7 +455,10 @@ public final class NodeAvailabilityController
         .withHostname(stored.hostname())
         .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
         .withHostPaths(observed.hostPaths() == null ? stored.hostPaths() : observed.hostPaths())
-        .withNetwork(observed.network() == null ? lastKnownNetwork(node) : observed.network());
+        .withNetwork(
+            observed.network() == null
+                ? lastKnownNetwork(node)
+                : observed.network().withChecksPorts(false).withCheckedTasks(List.of()));
   }
 
   /** A node that returns neither holds a floating address nor is ready until it reports that. */

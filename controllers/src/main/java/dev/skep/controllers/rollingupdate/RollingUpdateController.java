@@ -150,7 +150,7 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
   public Plan plan(View view, Instant now) {
     ServiceSlots slots = view.slots();
     PlacementCheck placement = new PlacementCheck(view.state(), slots.service().id());
-    UpdateSteps steps = new UpdateSteps(view.state(), slots, placement, now);
+    UpdateSteps steps = new UpdateSteps(view.state(), view.observations(), slots, placement, now);
     List<PlacedTask> reusable = placement.awaitsRelatedServices() ? List.of() : reusableTasks(view);
     if (!reusable.isEmpty()) {
       return steps.keep(reusable);

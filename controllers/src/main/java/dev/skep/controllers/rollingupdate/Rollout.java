@@ -126,8 +126,8 @@ record Rollout(
    *
    * @param lacksNode whether no node can take a new task, even after the outdated ones have stopped
    */
-  List<PlacedTask> supersededTasks(ClusterState state, Predicate<Task> lacksNode, Instant now) {
-    Overlap overlap = Overlap.of(this);
+  List<PlacedTask> supersededTasks(
+      ClusterState state, Overlap overlap, Predicate<Task> lacksNode, Instant now) {
     return slots.stream()
         .filter(slot -> !overlap.holds(slot, now))
         .flatMap(slot -> supersededTasks(state, slot, lacksNode))

@@ -15,6 +15,7 @@ import dev.skep.api.model.UpdateStatus.Phase;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.disruption.EffectivePolicy;
 import dev.skep.controllers.disruption.StopCause;
@@ -57,6 +58,7 @@ final class UpdateSteps {
   private static final Duration PORT_RECHECK_INTERVAL = Duration.ofMillis(500);
 
   private final ClusterState state;
+  private final Observations observations;
   private final ServiceSlots view;
   private final PlacementCheck placement;
   private final Service service;
@@ -65,7 +67,13 @@ final class UpdateSteps {
   private final UpdateBudget budget;
   private Optional<Instant> requeueAt = Optional.empty();
 
-  UpdateSteps(ClusterState state, ServiceSlots view, PlacementCheck placement, Instant now) {
+  UpdateSteps(
+      ClusterState state,
+      Observations observations,
+      ServiceSlots view,
+      PlacementCheck placement,
+      Instant now) {
+    this.observations = observations;
     this.state = state;
     this.view = view;
     this.placement = placement;
@@ -114,7 +122,7 @@ final class UpdateSteps {
         return handleFailure(rollout, status, taskFailure(rollout, failed.getLast()));
       }
     }
-    Overlap overlap = Overlap.of(rollout);
+    Overlap overlap = Overlap.of(rollout, observations);
     Optional<Overlap.AwaitedPort> port =
         rollout.slots().stream().flatMap(slot -> overlap.awaitedPort(slot).stream()).findFirst();
     if (port.isPresent() && !now.isBefore(port.get().deadline())) {
@@ -322,7 +330,8 @@ final class UpdateSteps {
   }
 
   private void shutDownSuperseded(Rollout rollout) {
-    for (PlacedTask placed : rollout.supersededTasks(state, this::awaitsNode, now)) {
+    Overlap overlap = Overlap.of(rollout, observations);
+    for (PlacedTask placed : rollout.supersededTasks(state, overlap, this::awaitsNode, now)) {
       if (budget.tryStop(new StopCause.Rollout(service, Order.START_FIRST), List.of(placed))) {
         shutDown(List.of(placed));
         if (Slot.of(state, SlotId.of(placed.task()))
@@ -336,7 +345,6 @@ final class UpdateSteps {
         }
       }
     }
-    Overlap overlap = Overlap.of(rollout);
     if (rollout.slots().stream().anyMatch(slot -> overlap.holds(slot, now))) {
       requeueNoLaterThan(
           overlap.provenAt().filter(now::isBefore).orElse(now.plus(PORT_RECHECK_INTERVAL)));
@@ -364,7 +372,7 @@ final class UpdateSteps {
    */
   private Optional<Reason> updateNextBatch(Rollout rollout) {
     List<Slot> outdated = rollout.outdated();
-    Overlap overlap = Overlap.of(rollout);
+    Overlap overlap = Overlap.of(rollout, observations);
     List<Slot> inProgress =
         Stream.concat(
                 rollout.inProgress(now).stream(),

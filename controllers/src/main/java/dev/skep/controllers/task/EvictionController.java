@@ -18,6 +18,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -241,6 +242,11 @@ public final class EvictionController implements Controller<Id, EvictionControll
       }
       busyUntil(state, slot, violations, policy.delay()).ifPresent(busyUntil::add);
     }
+    // A task that its volume displaces can also be misplaced, and gets only one replacement.
+    Set<SlotKey> timedSlots =
+        timed.stream().map(it -> it.evicted().task().slotKey()).collect(Collectors.toSet());
+    misplaced.removeIf(
+        it -> it.isNewest() && timedSlots.contains(it.eviction().evicted().task().slotKey()));
     int max = Eviction.MAX_CONCURRENT_PER_SERVICE;
     int limit = policy.parallelism() == 0 ? max : Math.min(policy.parallelism(), max);
     // Only one of these begins per plan, because the next must see where its replacement went.

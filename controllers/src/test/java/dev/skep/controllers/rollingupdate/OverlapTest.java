@@ -8,9 +8,12 @@ import static dev.skep.controllers.rollingupdate.UpdateFixtures.runningService;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.ReleaseDefaults;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
@@ -18,7 +21,9 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.Observations.NodeObservation;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -30,6 +35,7 @@ class OverlapTest {
           1,
           spec ->
               spec.withReleaseDefaults(ReleaseDefaults.ALL)
+                  .withRoutes(List.of(Route.of("web.test", 80)))
                   .withUpdate(
                       spec.update()
                           .withOrder(Order.START_FIRST)
@@ -68,6 +74,25 @@ class OverlapTest {
 
     reportClosed("b");
     assertThat(oldTaskStaysAfter(Duration.ZERO)).isFalse();
+  }
+
+  @Test
+  void oldTaskStaysUntilTheNodeHasCheckedTheNewOne() {
+    release();
+    reportClosed("b");
+
+    reportChecked();
+    assertThat(oldTaskStaysAfter(Duration.ofSeconds(20))).isTrue();
+
+    reportChecked(fixture.newestTask("web", 1).id());
+    assertThat(oldTaskStaysAfter(Duration.ZERO)).isFalse();
+  }
+
+  private void reportChecked(Id... tasks) {
+    NodeNetworkStatus status =
+        NodeNetworkStatus.healthy(1500).withChecksPorts(true).withCheckedTasks(List.of(tasks));
+    Node.Description description = fixture.node("b").description().withNetwork(status);
+    fixture.observeNode("b", new NodeObservation(Instant.MAX, true, "b", description, 0));
   }
 
   @Test

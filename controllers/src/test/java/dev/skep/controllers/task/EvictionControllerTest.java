@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.ReasonCode;
@@ -13,6 +14,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
@@ -152,6 +154,28 @@ class EvictionControllerTest {
     fixture.reportTask(fixture.oldestTask("web", 1), TaskState.SHUTDOWN);
     fixture.reconcile(new RestartController(), new SlotId(WEB, 1));
     assertThat(fixture.tasks("web")).contains("1 assigned@b");
+  }
+
+  @Test
+  void taskThatIsMisplacedAndDisplacedGetsOneReplacement() {
+    ClusterFixture fixture =
+        ClusterFixture.nodes("a", "b")
+            .service(
+                "web",
+                1,
+                SpecModifier.volume("data"),
+                SpecModifier.constraints("node.hostname == b"))
+            .tasks("web", "1 running@a");
+    fixture.put(
+        Volume.bound(
+            fixture
+                .state()
+                .volumeByName("data")
+                .map(Volume::meta)
+                .orElse(Metadata.of(Samples.id("data"), "data", Map.of())),
+            fixture.node("b")));
+
+    assertThat(fixture.reconcile(ENFORCEMENT, WEB).tasks("web")).hasSize(2);
   }
 
   @ParameterizedTest(name = "{0} {1}: enforced {2}")

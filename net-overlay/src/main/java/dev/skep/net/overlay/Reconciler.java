@@ -304,6 +304,8 @@ final class Reconciler {
         List.of(),
         List.of(),
         List.of(),
+        List.of(),
+        false,
         List.of());
   }
 

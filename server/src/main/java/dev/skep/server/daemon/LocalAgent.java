@@ -420,9 +420,9 @@ final class LocalAgent implements NodeAgent {
 
   private NodeNetworkStatus combine(
       NodeNetworkStatus kernel, ContainerRuntime.NetworkStatus engine) {
-    return kernel
+    return routedPorts
+        .addTo(kernel)
         .withAttachments(engine.attachments())
-        .withClosedPorts(routedPorts.closedPorts())
         .withInvalidRoutes(proxy.map(ProxyManager::invalidRoutes).orElse(List.of()))
         .withConditions(
             Stream.of(
