@@ -22,6 +22,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations.NodeObservation;
+import dev.skep.controllers.network.AllocationController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -44,6 +45,7 @@ class OverlapTest {
   private void release() {
     fixture.finalizeUpgrade();
     fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    fixture.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
     fixture.placeTask(fixture.newestTask("web", 1), "b", TaskState.RUNNING);
     reportClosed("b", fixture.newestTask("web", 1));
   }
