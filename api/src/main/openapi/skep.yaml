@@ -9336,7 +9336,8 @@ components:
           description: The total size of the files that the pass is known to need.
         waitingFor:
           type: string
-          description: '`backup`, `job`, `budget`, `image`, `nodes`, `tasks`, `inventory`, or empty.'
+          description: '`backup`, `job`, `dependency`, `budget`, `image`, `nodes`, `tasks`, `inventory`,
+            or empty.'
     VolumeViewOutcome:
       description: The result of a request that changes a volume.
       type: object

@@ -19,6 +19,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.slots.StartOrder;
 import dev.skep.controllers.slots.VolumeDisruption;
 import dev.skep.controllers.volume.MoveProgress.Observation;
 import dev.skep.controllers.volume.MoveProgress.Pass;
@@ -322,6 +323,8 @@ public final class MovePlanner {
               : abort(
                   ReasonCode.VOLUME_USED_BY_JOB.of(
                       serviceName(job.get()), JOB_TIMEOUT.toMinutes())));
+    } else if (awaitsDependency()) {
+      return Optional.of(new MoveStep.Wait(Awaited.DEPENDENCY));
     } else if (!targetNode().acceptsTasks() || !canSend()) {
       return Optional.of(new MoveStep.Wait(Awaited.NODES));
     } else if (progress.volumes().stream().anyMatch(targetNode().description()::hasLocalVolume)
@@ -332,6 +335,23 @@ public final class MovePlanner {
     return targetNode().description().pullsBeforeUpdates()
         ? findMissingImage(nodes).or(this::findBudgetWait)
         : findBudgetWait();
+  }
+
+  /**
+   * Returns whether a dependency has yet to stop for its move, which would interrupt the tasks a
+   * second time. The timeout ends the wait of moves that depend on each other.
+   */
+  private boolean awaitsDependency() {
+    return sourceNode().isDrained()
+        && now.isBefore(progress.passes().getLast().finishedAt().plus(StartOrder.TIMEOUT))
+        && users()
+            .filter(Task::shouldRun)
+            .flatMap(task -> state.service(task.service()).stream())
+            .flatMap(service -> StartOrder.predecessorsOf(state, service))
+            .flatMap(service -> state.tasksOfService(service.id()))
+            .filter(task -> task.shouldRun() && progress.source().equals(task.node()))
+            .flatMap(task -> VolumeUse.bindings(state, task).stream())
+            .anyMatch(it -> it.isRelocating() && !it.blocksTasks() && !volumes.contains(it));
   }
 
   /** A host that shuts down waits only for a switchover. */

@@ -20,6 +20,8 @@ public sealed interface MoveStep {
     BACKUP,
     /** The end of a job that uses one of the volumes. */
     JOB,
+    /** The stop of a dependency whose volumes are leaving the same drained node. */
+    DEPENDENCY,
     /** The permission of the disruption budgets to stop the tasks. */
     BUDGET,
     /** The result of the target's image pulls. */

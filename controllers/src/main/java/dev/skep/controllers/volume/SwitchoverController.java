@@ -23,11 +23,9 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.health.Switchover;
-import dev.skep.controllers.slots.StartOrder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -119,49 +117,11 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
     } else if (Switchovers.canSend(node)) {
       // A restore must not start at the same time.
       state.backups().map(Precondition::unchanged).forEach(view.preconditions::add);
-      List<Switchover> all = Switchover.from(state, node);
-      all.stream()
+      Switchover.from(state, node).stream()
           .filter(switchover -> isDue(switchover) && !awaitsNode(state, node, switchover))
-          .filter(switchover -> !awaitsDependency(state, node, switchover, all))
           .forEach(switchover -> decide(state, view, node, switchover));
     }
     return view;
-  }
-
-  /**
-   * Returns whether a dependency has yet to stop for its own switchover. The dependent would
-   * otherwise be interrupted twice. Switchovers that wait for each other begin together.
-   */
-  private static boolean awaitsDependency(
-      ClusterState state, Node node, Switchover switchover, List<Switchover> all) {
-    Set<Switchover> earlier = new HashSet<>();
-    addPredecessors(state, node, switchover, all, earlier);
-    return switchover.followsDrain() && !earlier.isEmpty() && !earlier.contains(switchover);
-  }
-
-  private static void addPredecessors(
-      ClusterState state, Node node, Switchover next, List<Switchover> all, Set<Switchover> found) {
-    Set<Id> running =
-        servicesOf(state, next)
-            .flatMap(service -> StartOrder.predecessorsOf(state, service))
-            .map(Service::id)
-            .filter(id ->
-                state
-                    .tasksOfService(id)
-                    .anyMatch(it -> it.shouldRun() && node.id().equals(it.node())))
-            .collect(Collectors.toSet());
-    for (Switchover other : all) {
-      if (!other.equals(next)
-          && other.followsDrain()
-          && servicesOf(state, other).anyMatch(it -> running.contains(it.id()))
-          && found.add(other)) {
-        addPredecessors(state, node, other, all, found);
-      }
-    }
-  }
-
-  private static Stream<Service> servicesOf(ClusterState state, Switchover switchover) {
-    return switchover.volumes().stream().flatMap(volume -> state.servicesMounting(volume.name()));
   }
 
   /** The next drain tries again. */

@@ -196,7 +196,7 @@ class SwitchoverTest {
   }
 
   @Test
-  void dependentSwitchesOverOnceItsDependencyHasStopped() {
+  void dependentCopiesAtOnceAndStopsAfterItsDependency() {
     cluster.hasVolumes("a", "data", "files");
     fixture.service(
         "app",
@@ -208,12 +208,15 @@ class SwitchoverTest {
     fixture.put(cluster.volume("files").withStandby(new Standby(COPY, ROUND, null, 0)));
 
     set("a", Availability.DRAIN);
-    assertThat(cluster.volume("files").move()).isNull();
-    assertThat(cluster.running("app")).containsExactly("1@a");
+    MoveProgress copied =
+        MoveProgress.start(fixture.state(), cluster.volume("files"), Instant.EPOCH)
+            .orElseThrow()
+            .afterLivePass(new MoveProgress.Pass(0, 0, Instant.EPOCH));
+    assertThat(next(copied)).isEqualTo(new MoveStep.Wait(MoveStep.Awaited.DEPENDENCY));
 
     fixture.put(data().withMove(Objects.requireNonNull(data().move()).withPhase(Phase.STOPPING)));
     cluster.settle();
-    assertThat(cluster.volume("files").move()).isNotNull();
+    assertThat(next(copied)).isInstanceOf(MoveStep.Inspect.class);
   }
 
   @Test

@@ -105,8 +105,8 @@ public record VolumeView(
    *     during a wait
    * @param doneBytes the total size of the files that the pass has copied
    * @param totalBytes the total size of the files that the pass is known to need
-   * @param waitingFor {@code backup}, {@code job}, {@code budget}, {@code image}, {@code nodes},
-   *     {@code tasks}, {@code inventory}, or empty
+   * @param waitingFor {@code backup}, {@code job}, {@code dependency}, {@code budget}, {@code
+   *     image}, {@code nodes}, {@code tasks}, {@code inventory}, or empty
    */
   public record MoveStatus(int pass, long doneBytes, long totalBytes, String waitingFor) {
     /** The status if the volume is not being moved, or if the leader is unreachable. */

@@ -170,6 +170,7 @@ public final class MoveFollower {
                       : "Copying while the tasks run, pass " + status.pass();
               case "backup" -> "Waiting for a backup to finish";
               case "job" -> "Waiting for a job that uses the volume to finish";
+              case "dependency" -> "Waiting for a dependency to stop";
               case "image" -> "Waiting for " + move.node() + " to get the image";
               default -> "Waiting for the nodes";
             };
