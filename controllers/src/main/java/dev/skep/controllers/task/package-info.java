@@ -5,8 +5,8 @@
  *
  * <h2>RestartController</h2>
  *
- * <p>The restart controller, which replaces a task that has terminated or whose node is down or
- * drained, according to the restart policy. The rules and timeouts follow Docker Swarm
+ * <p>The restart controller, which replaces a task that has terminated or whose node is down,
+ * according to the restart policy. The rules and timeouts follow Docker Swarm
  * (docs/internals/swarm-semantics.md#restarts).
  *
  * <p>Invariants:
@@ -34,10 +34,11 @@
  *
  * <ul>
  *   <li>Only active nodes are checked. Tasks on paused nodes are left alone.
- *   <li>The tasks of a drained node are evicted unless they stop immediately
- *       (docs/internals/stops.md).
+ *   <li>The tasks of a drained node are evicted as docs/internals/stops.md describes.
  *   <li>If the constraints of a service change, its rolling update moves the tasks.
- *   <li>Tasks are always moved through an {@link dev.skep.controllers.task.Eviction}.
+ *   <li>A task that stops now or at a deadline has a {@link
+ *       dev.skep.controllers.task.TimedEviction}. The following rules apply to an {@link
+ *       dev.skep.controllers.task.Eviction}.
  *   <li>Tasks of global services and global jobs are evicted only for resource reservations, and
  *       the replacement waits until the node has capacity again. Their own controllers enforce
  *       their constraints.

@@ -11,6 +11,7 @@ import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
@@ -262,6 +263,8 @@ final class RollingUpdateInvariant implements Invariant {
                 && old.shouldRun()
                 && !awaitsFirstStart(old, planned)
                 && !TaskOracle.mustBeReplaced(planned, old))
+        // A drain stops a task with a slot volume first, whatever the update order is.
+        .filter(old -> !(TaskOracle.isDrained(planned, old) && SlotVolumes.areUsedBy(planned, old)))
         .filter(old -> !spec(planned, old.revision()).hasSameTaskConfig(spec))
         .filter(
             old -> !spec(planned, old.revision()).hasSameTaskConfig(spec(planned, task.revision())))
