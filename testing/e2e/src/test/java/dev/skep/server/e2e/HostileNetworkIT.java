@@ -85,6 +85,11 @@ class HostileNetworkIT {
         secret: {driver_opts: {encrypted: ""}}
       """;
 
+  static {
+    // A daemon that has started without WireGuard needs some time to notice its installation.
+    Prerequisites.ensureForNetworks();
+  }
+
   @RegisterExtension
   static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED);
 
