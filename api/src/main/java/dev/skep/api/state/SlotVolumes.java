@@ -13,6 +13,8 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * that are bound to a node. Unlike a pinned volume, they do not confine its tasks to that node.
  */
 public final class SlotVolumes {
+  private static final Duration LISTING_TIMEOUT = Duration.ofMinutes(1);
+
   private SlotVolumes() {}
 
   /** A node's copy of a slot volume whose service still exists. */
@@ -104,9 +108,17 @@ public final class SlotVolumes {
 
   /** Returns whether an assigned task has a slot volume, which need not be bound yet. */
   public static boolean areUsedBy(ClusterState state, Task task) {
-    return !of(state, task).isEmpty()
-        || !listed(state, task).isEmpty()
-        || !expected(state, task).isEmpty();
+    return !of(state, task).isEmpty() || areUnboundFor(state, task);
+  }
+
+  /** Returns whether a task has created a volume that the cluster knows only through that task. */
+  public static boolean areUnboundFor(ClusterState state, Task task) {
+    return !listed(state, task).isEmpty() || !expected(state, task).isEmpty();
+  }
+
+  /** Returns when the node of a task that has ended must have listed each of the task's volumes. */
+  public static Instant listingDeadline(Task task) {
+    return task.status().at().plus(LISTING_TIMEOUT);
   }
 
   /** Returns the volumes that a task has created according to its node, and that are not known. */

@@ -7,12 +7,14 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HostPathHistory;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.SlotVolumes;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.SlotVolumeName;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -43,19 +45,24 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
    * @param records the IDs of the tasks that alone show where the service's files are
    * @param holder the ID of the task that has the slot's current volumes, if there are any. It is
    *     deleted last, because an earlier task would otherwise appear to have the latest data.
+   * @param bindingDeadline until when the holder stays because one of its volumes is not bound. The
+   *     slot's next task would not learn of that volume.
    */
   public record View(
       List<PlacedTask> tasks,
       int limit,
       SingletonFence fence,
       Set<Id> records,
-      Optional<Id> holder) {
+      Optional<Id> holder,
+      Optional<Instant> bindingDeadline) {
 
     private boolean mustKeep(PlacedTask placed, Instant now) {
       Id id = placed.task().id();
       return isNeeded(placed, now)
           || records.contains(id)
-          || (holder.equals(Optional.of(id)) && tasks.stream().anyMatch(it -> isNeeded(it, now)));
+          || (holder.equals(Optional.of(id))
+              && (bindingDeadline.filter(now::isBefore).isPresent()
+                  || tasks.stream().anyMatch(it -> isNeeded(it, now))));
     }
 
     private boolean isNeeded(PlacedTask placed, Instant now) {
@@ -93,6 +100,13 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
       case Change.Updated(Task before, Task after)
           when before.node() == null && after.node() != null ->
           Set.of(SlotId.of(after));
+      case Change.Created(Volume volume) ->
+          SlotVolumeName.parse(volume.name())
+              .flatMap(name ->
+                  SlotVolumes.serviceOf(state, name)
+                      .flatMap(service ->
+                          name.slotKey().map(key -> Set.of(new SlotId(service.id(), key)))))
+              .orElse(Set.of());
       case Change.Deleted _ -> Set.of();
       default -> SlotId.affectedBy(change).map(Set::of).orElse(Set.of());
     };
@@ -123,6 +137,7 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
             .map(RestartPolicy::requiredHistory)
             .filter(required -> required > 0)
             .orElse(configured);
+    Optional<Task> holder = SlotVolumes.holder(state, slot.service(), slot.key());
     return Optional.of(
         new View(
             tasks,
@@ -133,9 +148,11 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
                 .filter(task -> HostPathHistory.isOnlyRecord(state, task))
                 .map(Task::id)
                 .collect(Collectors.toSet()),
-            SlotVolumes.holder(state, slot.service(), slot.key())
-                .filter(task -> SlotVolumes.areUsedBy(state, task))
-                .map(Task::id)));
+            holder.filter(task -> SlotVolumes.areUsedBy(state, task)).map(Task::id),
+            holder
+                .filter(task -> !task.shouldRun() && SlotVolumes.areUnboundFor(state, task))
+                .filter(_ -> state.service(slot.service()).filter(Service::isRemoving).isEmpty())
+                .map(SlotVolumes::listingDeadline)));
   }
 
   @Override
@@ -152,7 +169,7 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
     if (view.limit() >= 0) {
       surplus(view, retained, now).forEach(candidate -> mutations.add(delete(candidate)));
     }
-    return Plan.of(mutations).withRequeueAt(nextLeaseExpiry(view, now));
+    return Plan.of(mutations).withRequeueAt(nextExpiry(view, now));
   }
 
   /**
@@ -167,12 +184,14 @@ public final class TaskGcController implements Controller<SlotId, TaskGcControll
 
   /**
    * Returns the earliest upcoming time at which a lease is guaranteed to have expired, considering
-   * only tasks that are no longer desired.
+   * only tasks that are no longer desired, or at which the holder is no longer needed.
    */
-  private static Optional<Instant> nextLeaseExpiry(View view, Instant now) {
-    return view.fence().holders().stream()
-        .filter(holder -> !holder.task().shouldRun())
-        .map(holder -> view.fence().safeAfter(holder))
+  private static Optional<Instant> nextExpiry(View view, Instant now) {
+    return Stream.concat(
+            view.bindingDeadline().stream(),
+            view.fence().holders().stream()
+                .filter(holder -> !holder.task().shouldRun())
+                .map(holder -> view.fence().safeAfter(holder)))
         .filter(now::isBefore)
         .min(Comparator.naturalOrder());
   }

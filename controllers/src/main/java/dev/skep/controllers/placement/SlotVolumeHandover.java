@@ -36,9 +36,6 @@ public final class SlotVolumeHandover {
   /** Time that a node has to return from an announced shutdown before it counts as lost. */
   public static final Duration REBOOT_TIMEOUT = Duration.ofMinutes(5);
 
-  /** Time after a task's end by which its node has listed each volume that the task created. */
-  static final Duration LISTING_TIMEOUT = Duration.ofMinutes(1);
-
   /** Time between a failed move and the next attempt. */
   static final Duration RETRY_DELAY = Duration.ofSeconds(30);
 
@@ -206,7 +203,7 @@ public final class SlotVolumeHandover {
       return Optional.of(new Wait(VolumeWaitReasons.inventoryMissing(name, node), null));
     } else if (!mayHave(node, volume)) {
       return predecessor.flatMap(
-          it -> until(it.status().at().plus(LISTING_TIMEOUT), VolumeWaitReasons.inUse(name, node)));
+          it -> until(SlotVolumes.listingDeadline(it), VolumeWaitReasons.inUse(name, node)));
     } else if (VolumeAction.START_MOVE.isBlocked(state, name)) {
       return Optional.of(new Wait(ReasonCode.VOLUME_RESTORING.of(name), null));
     }

@@ -286,6 +286,24 @@ class SlotVolumeTest {
         .contains(next());
 
     fixture.apply(new Mutation.ReportTask(first.id(), first.node(), stopped));
+    fixture.advanceTime(Duration.ofMinutes(1));
+    fixture.reconcile(new TaskGcController(), SlotId.of(first));
+    assertThat(fixture.state().tasks()).isEmpty();
+  }
+
+  @Test
+  void removedHolderStaysUntilItsVolumeIsBound() {
+    Task first = fixture.oldestTask("db", 1);
+    fixture.apply(new Mutation.SetDesiredState(first.id(), TaskState.REMOVE));
+    fixture.apply(
+        new Mutation.ReportTask(
+            first.id(), first.node(), first.status().withState(TaskState.SHUTDOWN)));
+
+    fixture.reconcile(new TaskGcController(), SlotId.of(first));
+    assertThat(fixture.state().tasks()).hasSize(1);
+
+    list("n2", volume);
+    fixture.reconcile(new SlotVolumeController(), fixture.node("n2").id());
     fixture.reconcile(new TaskGcController(), SlotId.of(first));
     assertThat(fixture.state().tasks()).isEmpty();
   }
