@@ -24,6 +24,7 @@ import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -175,6 +176,23 @@ class BackupAdmissionTest {
         (state, request) -> VolumeRestoreAdmission.complete(state, request, switching, false));
     assertThat(data().node()).isEqualTo(A.id());
     assertThat(cluster.rejection(RESTORE_ON_B).message()).contains("not ready");
+  }
+
+  @Test
+  void historyKeepsTheRestoreWhoseDownloadRemains() {
+    cluster.request(RESTORE_ON_B);
+    cluster.request(CANCEL_RESTORE);
+    VolumeRestore failed = restore();
+    VolumeInventory download =
+        VolumeInventory.EMPTY.withIncomplete(Map.of(failed.stagingVolume(), failed.stagingCopy(1)));
+    cluster.and(List.of(new Mutation.DescribeNode(B.id(), B.description().withVolumes(download))));
+
+    for (int i = 0; i <= ScheduledBackup.MAX_RESTORES; i++) {
+      cluster.request(RESTORE_ON_B);
+      cluster.request(CANCEL_RESTORE);
+    }
+
+    assertThat(backup().restores()).hasSize(ScheduledBackup.MAX_RESTORES).contains(failed);
   }
 
   @Test
