@@ -9,8 +9,6 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Quantities;
-import dev.skep.api.value.StoredVolume;
-import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
@@ -19,7 +17,6 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.disruption.StopTime;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
-import dev.skep.controllers.slots.StartOrder;
 import dev.skep.controllers.slots.VolumeDisruption;
 import dev.skep.controllers.volume.MoveProgress.Observation;
 import dev.skep.controllers.volume.MoveProgress.Pass;
@@ -235,7 +232,7 @@ public final class MovePlanner {
       return new MoveStep.Inspect(false);
     }
     Optional<Reason> problem =
-        findInAny(this::findSourceProblem).or(() -> findInAny(this::findConflict));
+        findInAny(checks()::findSourceProblem).or(() -> findInAny(checks()::findConflict));
     @Nullable Space space = progress.space();
     if (problem.isPresent()) {
       return abort(problem.get());
@@ -250,7 +247,7 @@ public final class MovePlanner {
     }
     for (Observation observed : progress.observed()) {
       if (!progress.copies().containsKey(observed.name())) {
-        if (isReusable(observed)) {
+        if (checks().isReusable(observed)) {
           return reuse(observed.name());
         }
         return observed
@@ -265,12 +262,6 @@ public final class MovePlanner {
     return needsLivePass()
         ? new MoveStep.LivePass()
         : findObstacle().map(this::abort).orElseGet(MoveStep.Stop::new);
-  }
-
-  private boolean isReusable(Observation observed) {
-    return observed.target().filter(it -> it.local() && !it.incomplete()).isPresent()
-        && Switchovers.hasReusableCopy(
-            state.volumeByName(observed.name()).orElseThrow(), targetNode());
   }
 
   /** The node first has to record that its copy is outdated. */
@@ -323,35 +314,18 @@ public final class MovePlanner {
               : abort(
                   ReasonCode.VOLUME_USED_BY_JOB.of(
                       serviceName(job.get()), JOB_TIMEOUT.toMinutes())));
-    } else if (awaitsDependency()) {
+    } else if (sourceNode().isDrained() && MoveOrder.awaitsDependency(state, move().attempt())) {
       return Optional.of(new MoveStep.Wait(Awaited.DEPENDENCY));
     } else if (!targetNode().acceptsTasks() || !canSend()) {
       return Optional.of(new MoveStep.Wait(Awaited.NODES));
     } else if (progress.volumes().stream().anyMatch(targetNode().description()::hasLocalVolume)
-        && progress.observed().stream().anyMatch(this::hasUnfinishedCopy)) {
+        && progress.observed().stream().anyMatch(checks()::hasUnfinishedCopy)) {
       // A replaced volume must leave the inventory first, or it would be mistaken for the copy.
       return Optional.of(new MoveStep.Wait(Awaited.INVENTORY));
     }
     return targetNode().description().pullsBeforeUpdates()
         ? findMissingImage(nodes).or(this::findBudgetWait)
         : findBudgetWait();
-  }
-
-  /**
-   * Returns whether a dependency has yet to stop for its move, which would interrupt the tasks a
-   * second time. The timeout ends the wait of moves that depend on each other.
-   */
-  private boolean awaitsDependency() {
-    return sourceNode().isDrained()
-        && now.isBefore(progress.passes().getLast().finishedAt().plus(StartOrder.TIMEOUT))
-        && users()
-            .filter(Task::shouldRun)
-            .flatMap(task -> state.service(task.service()).stream())
-            .flatMap(service -> StartOrder.predecessorsOf(state, service))
-            .flatMap(service -> state.tasksOfService(service.id()))
-            .filter(task -> task.shouldRun() && progress.source().equals(task.node()))
-            .flatMap(task -> VolumeUse.bindings(state, task).stream())
-            .anyMatch(it -> it.isRelocating() && !it.blocksTasks() && !volumes.contains(it));
   }
 
   /** A host that shuts down waits only for a switchover. */
@@ -424,8 +398,8 @@ public final class MovePlanner {
     } else if (progress.observed().isEmpty()) {
       return new MoveStep.Inspect(true);
     }
-    return findInAny(this::findSourceProblem)
-        .or(() -> findInAny(this::findLostCopy))
+    return findInAny(checks()::findSourceProblem)
+        .or(() -> findInAny(checks()::findLostCopy))
         .map(this::abort)
         .orElseGet(() ->
             progress.stage() == Stage.VERIFIED
@@ -445,7 +419,7 @@ public final class MovePlanner {
       return abort(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
     }
     // The node lists a copy only after flushing the removal of its marker to disk.
-    return findInAny(this::findContainer)
+    return findInAny(checks()::findContainer)
         .map(this::abort)
         .orElseGet(() ->
             progress.volumes().stream().anyMatch(targetNode().description()::lacksLocalVolume)
@@ -457,79 +431,6 @@ public final class MovePlanner {
     return progress.observed().stream()
         .flatMap(observed -> check.apply(observed).stream())
         .findFirst();
-  }
-
-  private Optional<Reason> findSourceProblem(Observation observed) {
-    String source = hostname(progress.source());
-    if (!hasOriginal(observed)) {
-      boolean exists = observed.source().filter(it -> !it.incomplete()).isPresent();
-      return Optional.of(
-          (exists ? ReasonCode.VOLUME_NOT_BOUND_INSTANCE : ReasonCode.VOLUME_NOT_ON_NODE)
-              .of(observed.name(), source));
-    }
-    return observed.source().orElseThrow().isMovable()
-        ? findContainer(observed)
-        : Optional.of(ReasonCode.VOLUME_NOT_MOVABLE.of(observed.name(), source));
-  }
-
-  private Optional<Reason> findContainer(Observation observed) {
-    return observed.containers().stream()
-        .findFirst()
-        .map(container ->
-            ReasonCode.VOLUME_USED_BY_CONTAINER.of(container, hostname(progress.source())));
-  }
-
-  /** Returns why the volume on the target can be neither used nor deleted. */
-  private Optional<Reason> findConflict(Observation observed) {
-    if (progress.copies().containsKey(observed.name())) {
-      return findLostCopy(observed);
-    }
-    return observed
-        .target()
-        .filter(existing ->
-            !existing.local()
-                || holdsRound(existing)
-                || !(existing.incomplete() || move().replace() || isReusable(observed)))
-        .map(_ -> ReasonCode.VOLUME_EXISTS_ON_TARGET.of(observed.name(), hostname(target)));
-  }
-
-  /**
-   * Returns whether a copy that the move cannot adopt has a round, such as a retained one. A copy
-   * that a failed switchover has marked as complete keeps its round until it is stamped.
-   */
-  private boolean holdsRound(StoredVolume existing) {
-    return (existing.incomplete()
-            || targetNode().description().volumeStamp(existing.name()) == null)
-        && Standbys.of(state.volumeByName(existing.name()).orElseThrow())
-            .rounds()
-            .anyMatch(round -> round.copy().id().equals(existing.copy()));
-  }
-
-  /** A copy is complete too early if a user has deleted its marker. */
-  private Optional<Reason> findLostCopy(Observation observed) {
-    return observed
-            .target()
-            .filter(copy ->
-                copy.incomplete() && copy.copy().equals(progress.copies().get(observed.name())))
-            .isPresent()
-        ? Optional.empty()
-        : Optional.of(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
-  }
-
-  private boolean hasUnfinishedCopy(Observation observed) {
-    return observed
-        .target()
-        .filter(copy -> copy.incomplete() && progress.created(copy))
-        .isPresent();
-  }
-
-  /** A re-created or outdated volume on the source is not the original. */
-  private boolean hasOriginal(Observation observed) {
-    return observed.source().filter(original -> !original.incomplete()).isPresent()
-        && state
-            .volumeByName(observed.name())
-            .filter(volume -> !volume.isMissingOrOutdated() && volume.matches(observed.stamp()))
-            .isPresent();
   }
 
   /** Returns the tasks on the source that mount one of the volumes and have not terminated. */
@@ -550,6 +451,10 @@ public final class MovePlanner {
 
   private Reason unavailable(Id node, ReasonCode cause) {
     return ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE.of(hostname(node)).causedBy(cause.of(""));
+  }
+
+  private CopyChecks checks() {
+    return new CopyChecks(state, progress, move(), sourceNode(), targetNode());
   }
 
   private Node sourceNode() {

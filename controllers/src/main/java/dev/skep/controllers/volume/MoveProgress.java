@@ -150,6 +150,7 @@ public record MoveProgress(
       case MoveStep.Wait(MoveStep.Awaited awaited)
           when awaited == MoveStep.Awaited.BACKUP
               || awaited == MoveStep.Awaited.JOB
+              || awaited == MoveStep.Awaited.DEPENDENCY
               || awaited == MoveStep.Awaited.BUDGET ->
           next.advancedAt(now);
       case MoveStep.Wait _ -> next.withFailingSince(null);

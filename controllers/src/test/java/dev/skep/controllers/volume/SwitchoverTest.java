@@ -213,6 +213,11 @@ class SwitchoverTest {
             .orElseThrow()
             .afterLivePass(new MoveProgress.Pass(0, 0, Instant.EPOCH));
     assertThat(next(copied)).isEqualTo(new MoveStep.Wait(MoveStep.Awaited.DEPENDENCY));
+    assertThat(
+            MovePlanner.next(
+                fixture.state(), Observations.none(), copied, Instant.EPOCH.plusSeconds(540)))
+        .isEqualTo(new MoveStep.Wait(MoveStep.Awaited.DEPENDENCY));
+    assertThat(cluster.running("app")).containsExactly("1@a");
 
     fixture.put(data().withMove(Objects.requireNonNull(data().move()).withPhase(Phase.STOPPING)));
     cluster.settle();

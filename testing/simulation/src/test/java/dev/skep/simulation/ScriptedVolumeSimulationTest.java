@@ -11,6 +11,8 @@ import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
@@ -55,6 +57,7 @@ class ScriptedVolumeSimulationTest
           Script::failoverJustAfterASwitchoverPromotesTheFormerPrimary,
           Script::rebootHandsOverToTheStandby,
           Script::drainFormsNoMajority,
+          Script::dependentRunsUntilItsDependencySwitchesOver,
           Script::primaryThatGoesBackInTimeFailsOver,
           Script::firstRemedyIsASnapshotThatIsNewerThanTheStandby,
           script -> script.serviceThatCannotStartReturnsToThePrimary(false),
@@ -362,6 +365,41 @@ class ScriptedVolumeSimulationTest
       assertThat(host()).isNotSameAs(primary);
       awaitWriter(VOLUME);
       assertThat(data().content.includes(latest)).as("all writes are in use").isTrue();
+    }
+
+    /** A backup delays the switchover of the dependency. */
+    void dependentRunsUntilItsDependencySwitchesOver() {
+      awaitWriter(SAVED_VOLUME);
+      SimHost source = cluster.hostOf(SAVED_VOLUME).orElseThrow();
+      if (host() != source) {
+        world.submit(VolumeOperations.startMove(VOLUME, source.name(), false));
+        await("the move ends", () -> source.engine().hasWriter(VOLUME));
+      }
+      ServiceOperations services = new ServiceOperations(world, world.generator());
+      Dependency database = new Dependency(SAVED_VOLUME, Condition.SERVICE_STARTED, true, false);
+      world.submit(services.update(VOLUME, SpecModifier.dependsOn(database)::apply));
+      world.runFor(1_000);
+      world.submit(
+          services.update(
+              SAVED_VOLUME, it -> it.withStandby(StandbySpec.every(Duration.ofHours(1)))));
+      addStandby();
+      world.runFor(10_000);
+      world.faultSettings().savesBlocked = true;
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+      await("the capture begins", () -> !source.engine().hasWriter(SAVED_VOLUME));
+      awaitWriter(SAVED_VOLUME);
+      world.runFor(2_000);
+
+      world.submit(VolumeOperations.setAvailability(source.node(), Node.Availability.DRAIN));
+      world.runFor(20_000);
+      assertThat(binding().isRelocating()).isTrue();
+      assertThat(source.engine().hasWriter(VOLUME)).as("the dependent still runs").isTrue();
+
+      world.faultSettings().savesBlocked = false;
+      await(
+          "both have left",
+          () -> host() != source && cluster.hostOf(SAVED_VOLUME).orElseThrow() != source);
+      awaitWriter(VOLUME);
     }
 
     /** The only possible node of the standby has another of the three members. */
