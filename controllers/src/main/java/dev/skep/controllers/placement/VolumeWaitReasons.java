@@ -7,6 +7,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
@@ -26,6 +27,13 @@ public final class VolumeWaitReasons {
 
   /** Returns the wait reason for a volume on a node that is down or is shutting down. */
   public static Reason nodeDown(ClusterState state, String volume, Node node) {
+    Optional<Volume> leaving =
+        state
+            .volumeByName(volume)
+            .filter(it -> node.isShuttingDown() && Switchovers.isInProgress(it));
+    if (leaving.isPresent()) {
+      return moving(leaving.get());
+    }
     return node.isShuttingDown()
         ? ReasonCode.VOLUME_NODE_SHUT_DOWN.of(volume, node.meta().name())
         : VolumeRecovery.nodeDown(state, volume, node);

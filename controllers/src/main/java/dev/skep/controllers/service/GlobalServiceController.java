@@ -167,6 +167,9 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
     if (node.status().state() == Node.State.DOWN) {
       return "stopping tasks because the node is down";
     }
+    if (node.isShuttingDown()) {
+      return "stopping tasks because the node is shutting down";
+    }
     return node.evictsTasks()
         ? "stopping tasks because the node is drained"
         : "stopping tasks because the node no longer satisfies the constraints";
