@@ -46,11 +46,12 @@ public final class TaskTable {
     return table;
   }
 
-  /** Sorts tasks by name, and tasks of the same name from newest to oldest. */
+  /** Sorts tasks by name, and then puts the desired tasks first, and the newer ones. */
   public static List<TaskView> sorted(List<TaskView> tasks) {
     return tasks.stream()
         .sorted(
             Comparator.comparing(TaskView::name, NaturalOrder.ORDER)
+                .thenComparing(it -> List.of("shutdown", "remove").contains(it.desired()))
                 .thenComparing(TaskView::createdAt, Comparator.reverseOrder()))
         .toList();
   }
