@@ -42,6 +42,9 @@ final class Actions {
 
   private static final Duration MOVE_POLL_INTERVAL = Duration.ofMillis(500);
 
+  /** Time for the next check of a tag, the update, and the crashes that fail its probation. */
+  private static final Duration PROBATION_TIME = Duration.ofSeconds(100);
+
   private Actions() {}
 
   /** Returns the action with the given name. */
@@ -101,13 +104,14 @@ final class Actions {
     workload.commit(false);
   }
 
-  /** Half of the working images follow a broken one, which the next check may or may not find. */
+  /** Most working images follow a bad one, which the next check may or may not find. */
   private static void moveTag(Workload workload, Host host, Step step) {
-    if (step.choose(List.of(true, false))) {
-      workload.moveTag(true);
-      sleep(step.duration());
+    Workload.Release release = step.choose(List.of(Workload.Release.values()));
+    if (release != Workload.Release.WORKING) {
+      workload.moveTag(release);
+      sleep(release == Workload.Release.BROKEN ? step.duration() : PROBATION_TIME);
     }
-    workload.moveTag(false);
+    workload.moveTag(Workload.Release.WORKING);
   }
 
   private static void updateMembers(Workload workload, Host host, Step step) {

@@ -61,6 +61,13 @@ final class Workload implements AutoCloseable {
   /** The entrypoint of a broken version, which fails immediately. */
   private static final String BROKEN_ENTRYPOINT = "/bin/false";
 
+  /** The behavior of a followed image. One that crashes later passes its update. */
+  enum Release {
+    WORKING,
+    BROKEN,
+    CRASHING_LATER
+  }
+
   private final ChaosCluster cluster;
   private final Recorder recorder;
   private final Path files;
@@ -234,7 +241,7 @@ final class Workload implements AutoCloseable {
 
   /** Deploys a stack that follows its image tag, and that depends on the Git source's stack. */
   void deployFollower() {
-    moveTag(false);
+    moveTag(Release.WORKING);
     values.put("FOLLOWED_IMAGE", cluster.bed().images().reference(FOLLOWED_TAG));
     cluster
         .skep("apply", "-f", render("follower.yml").toString(), "--wait", "--timeout=3m")
@@ -249,14 +256,19 @@ final class Workload implements AutoCloseable {
   }
 
   /** Pushes a new image with the followed tag. */
-  synchronized void moveTag(boolean broken) {
-    Image image =
-        Image.of(FOLLOWED_TAG, broken ? BROKEN_ENTRYPOINT : "skep-pause")
-            .label("pushed", Instant.now().toString());
+  synchronized void moveTag(Release release) {
+    boolean broken = release != Release.WORKING;
+    String[] command =
+        switch (release) {
+          case WORKING -> new String[] {"skep-pause"};
+          case BROKEN -> new String[] {BROKEN_ENTRYPOINT};
+          case CRASHING_LATER -> new String[] {"sh", "-c", "sleep 10; exit 1"};
+        };
+    Image image = Image.of(FOLLOWED_TAG, command).label("pushed", Instant.now().toString());
     cluster.bed().images().publish(List.of(image));
     String digest = cluster.bed().images().digest(image);
     followedDigest = broken ? followedDigest : digest;
-    recorder.note("pushed the %s digest %.19s".formatted(broken ? "broken" : "working", digest));
+    recorder.note("pushed the digest %.19s (%s)".formatted(digest, release));
   }
 
   /** Returns whether the follower has the last working image, or was not deployed. */
