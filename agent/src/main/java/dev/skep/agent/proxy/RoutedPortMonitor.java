@@ -93,11 +93,6 @@ public final class RoutedPortMonitor {
     this.onChange = onChange;
   }
 
-  /** Returns the closed ports in a stable order, with one entry for each service and port. */
-  public List<ClosedPort> closedPorts() {
-    return result.closed();
-  }
-
   /** Returns a status with the results of the latest check. */
   public NodeNetworkStatus addTo(NodeNetworkStatus status) {
     Result latest = result;

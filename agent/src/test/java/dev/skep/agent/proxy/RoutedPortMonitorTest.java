@@ -109,7 +109,7 @@ class RoutedPortMonitorTest {
       now = now.plus(RoutedPortMonitor.TICK_INTERVAL);
       timers.removeFirst().run();
     }
-    return monitor.closedPorts();
+    return monitor.addTo(NodeNetworkStatus.healthy(1500)).closedPorts();
   }
 
   @Test

@@ -1105,11 +1105,11 @@ public enum ReasonCode {
       "task, error",
       "failure or early termination of task {task}[: {error}]"),
   PORT_AWAITED(
-      "The old task keeps serving, because its replacement has not opened a routed port. The update fails at the deadline.",
+      "A new task has not opened a routed port. An old task that still runs keeps serving. The update fails at the deadline.",
       "port, until, listening",
-      "the new task does not listen on port {port} yet[, only on {listening}]; the old task serves, and the update fails at {until}"),
+      "the new task does not listen on port {port} yet[, only on {listening}]; the update waits for that until {until}"),
   PORT_NOT_OPENED(
-      "A new task has not opened a routed port within three minutes. If it needs longer, define a health check with a `start_period`.",
+      "A new task has not opened a routed port within three minutes. Check the route's port. If the start takes longer, define a health check that passes only when the port is open, with a `start_period`.",
       "task, port, listening",
       "task {task} not listening on the routed port {port}[, only on {listening}]"),
   READINESS_TIMED_OUT(

@@ -228,8 +228,16 @@ public final class RouteHealth {
   }
 
   private Optional<RouteCondition> port(Service service, int port) {
-    // The old task serves the route, and the update reports its wait.
-    if (state.waitReason(service.id()).filter(it -> it.has(ReasonCode.PORT_AWAITED)).isPresent()) {
+    // The update reports its wait. It matters to the route only if no old task serves it.
+    if (state
+            .waitReason(service.id())
+            .flatMap(it -> it.find(ReasonCode.PORT_AWAITED))
+            .filter(it -> it.argument("port").equals(String.valueOf(port)))
+            .isPresent()
+        && state
+            .tasksOfService(service.id())
+            .anyMatch(it ->
+                it.shouldRun() && it.isServing() && !it.revision().equals(service.revision()))) {
       return Optional.empty();
     }
     List<Node> nodes =

@@ -127,9 +127,9 @@ record Rollout(
    * @param lacksNode whether no node can take a new task, even after the outdated ones have stopped
    */
   List<PlacedTask> supersededTasks(
-      ClusterState state, Overlap overlap, Predicate<Task> lacksNode, Instant now) {
+      ClusterState state, Evidence evidence, Predicate<Task> lacksNode) {
     return slots.stream()
-        .filter(slot -> !overlap.holds(slot, now))
+        .filter(slot -> !evidence.isAwaitedBy(slot))
         .flatMap(slot -> supersededTasks(state, slot, lacksNode))
         .toList();
   }
@@ -222,6 +222,11 @@ record Rollout(
     return unready.isEmpty()
         ? Optional.empty()
         : Optional.of(ReasonCode.UPDATED_TASKS_NOT_READY.of(Slot.describe(unready)));
+  }
+
+  /** Returns whether a task has the current spec, and was created during the update. */
+  boolean hasCreated(Task task) {
+    return attempts().includes(task) && !task.meta().createdAt().isBefore(status.startedAt());
   }
 
   /** Returns the tasks with the current spec that are waiting for a node. */

@@ -8,39 +8,27 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
-import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.Phase;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
-import dev.skep.controllers.disruption.EffectivePolicy;
-import dev.skep.controllers.disruption.StopCause;
-import dev.skep.controllers.disruption.StopDecision;
-import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Probations;
 import dev.skep.controllers.slots.ServiceSlots;
-import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
-import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Builds the reconciliation plan for the next step of a service's rolling update. */
 final class UpdateSteps {
-  /** Maximum number of slots updated in one plan, so that the plan fits in one transaction. */
-  static final int MAX_SLOTS_PER_PLAN = 500;
 
   /**
    * Time after the start of an update before it is rolled back because no node can satisfy the
@@ -54,9 +42,6 @@ final class UpdateSteps {
    */
   static final Duration PLACEMENT_RECHECK_INTERVAL = Duration.ofSeconds(2);
 
-  /** Interval at which an old task is checked while its replacement has not opened a port. */
-  private static final Duration PORT_RECHECK_INTERVAL = Duration.ofMillis(500);
-
   private final ClusterState state;
   private final Observations observations;
   private final ServiceSlots view;
@@ -65,6 +50,7 @@ final class UpdateSteps {
   private final Instant now;
   private final SlotChanges changes;
   private final UpdateBudget budget;
+  private final SlotUpdates replacements;
   private Optional<Instant> requeueAt = Optional.empty();
 
   UpdateSteps(
@@ -81,6 +67,8 @@ final class UpdateSteps {
     this.now = now;
     this.budget = new UpdateBudget(state, service, now);
     this.changes = new SlotChanges(RollingUpdateController.EVENT_SOURCE, view);
+    this.replacements =
+        new SlotUpdates(state, placement, budget, changes, now, this::requeueNoLaterThan);
   }
 
   /** Moves running tasks to the current revision without restarting them. */
@@ -122,11 +110,10 @@ final class UpdateSteps {
         return handleFailure(rollout, status, taskFailure(rollout, failed.getLast()));
       }
     }
-    Overlap overlap = Overlap.of(rollout, observations);
-    Optional<Overlap.AwaitedPort> port =
-        rollout.slots().stream().flatMap(slot -> overlap.awaitedPort(slot).stream()).findFirst();
-    if (port.isPresent() && !now.isBefore(port.get().deadline())) {
-      return handleFailure(rollout, status, port.get().failure());
+    Evidence evidence = Evidence.of(state, observations, rollout, now);
+    Optional<Reason> closedPort = evidence.failure(now);
+    if (closedPort.isPresent()) {
+      return handleFailure(rollout, status, closedPort.get());
     }
     Optional<Reason> undecided = service.reviewOrEmpty().result(ReasonCode.ERROR_RATE_UNDECIDED);
     if (undecided.isPresent() && status.isWatched()) {
@@ -141,7 +128,7 @@ final class UpdateSteps {
               ReasonCode.PLACEMENT_UNSATISFIABLE.of().causedBy(unsatisfiable.get())));
       return toPlan(Optional.empty());
     }
-    shutDownSuperseded(rollout);
+    replacements.shutDownSuperseded(rollout, evidence);
     if (pull.isPresent()) {
       return awaitPull(rollout, status, pull.get());
     }
@@ -149,8 +136,8 @@ final class UpdateSteps {
       return runCanary(status);
     }
     Optional<Reason> waitReason =
-        rollout.hasSurplus() ? Optional.empty() : updateNextBatch(rollout);
-    if (rollout.outdated().isEmpty() && changes.isEmpty()) {
+        rollout.hasSurplus() ? Optional.empty() : replacements.updateNextBatch(rollout, evidence);
+    if (rollout.outdated().isEmpty() && changes.isEmpty() && evidence.ports().isEmpty()) {
       status = completeIfMonitored(rollout, status);
       waitReason =
           extension(status).or(rollout::stalledSlotsReason).or(rollout::unreadySlotsReason);
@@ -158,7 +145,7 @@ final class UpdateSteps {
       status = status.withCheckRequestedAt(null);
     }
     report(status);
-    return waitFor(port.isPresent() ? port.map(Overlap.AwaitedPort::reason) : waitReason);
+    return waitFor(evidence.waitReason().isPresent() ? evidence.waitReason() : waitReason);
   }
 
   /** Returns the failure of a canary task or of the error rate. Neither has a tolerated ratio. */
@@ -282,7 +269,7 @@ final class UpdateSteps {
     }
     List<Task> unassigned = rollout.unassignedTasks().toList();
     List<Reason> reasons =
-        Stream.concat(unassigned.stream(), rollout.outdated().stream().map(UpdateSteps::newestTask))
+        Stream.concat(unassigned.stream(), rollout.outdated().stream().map(SlotUpdates::newestTask))
             .flatMap(task -> placement.whyUnsatisfiable(task).stream())
             .toList();
     if (!unassigned.isEmpty() || !reasons.isEmpty()) {
@@ -309,196 +296,20 @@ final class UpdateSteps {
             .causedBy(reasons.getFirst()));
   }
 
-  private static Task newestTask(Slot slot) {
-    return slot.tasks().getLast().task();
-  }
-
   private void requeueNoLaterThan(Instant time) {
     requeueAt = Optional.of(requeueAt.filter(time::isAfter).orElse(time));
   }
 
   /** Stops superseded tasks without updating any further slots. */
   Plan stopSuperseded(Rollout rollout, Optional<Reason> cause) {
-    shutDownSuperseded(rollout);
+    replacements.shutDownSuperseded(rollout, Evidence.of(state, observations, rollout, now));
     return waitFor(cause);
   }
 
   /** Stops the superseded tasks of a paused update, and shows the pause as the wait reason. */
   Plan stayPaused(Rollout rollout) {
-    shutDownSuperseded(rollout);
+    replacements.shutDownSuperseded(rollout, Evidence.of(state, observations, rollout, now));
     return toPlan(Optional.of(rollout.status().reason()));
-  }
-
-  private void shutDownSuperseded(Rollout rollout) {
-    Overlap overlap = Overlap.of(rollout, observations);
-    for (PlacedTask placed : rollout.supersededTasks(state, overlap, this::awaitsNode, now)) {
-      if (budget.tryStop(new StopCause.Rollout(service, Order.START_FIRST), List.of(placed))) {
-        shutDown(List.of(placed));
-        if (Slot.of(state, SlotId.of(placed.task()))
-            .newestDesired()
-            .filter(it -> EffectivePolicy.givesWay(state, it.task()))
-            .isPresent()) {
-          changes.event(
-              EventReason.UPDATE_PROGRESSING,
-              "stopping task %s first, because no node has room for both tasks"
-                  .formatted(placed.task().shortName(service.meta().name())));
-        }
-      }
-    }
-    if (rollout.slots().stream().anyMatch(slot -> overlap.holds(slot, now))) {
-      requeueNoLaterThan(
-          overlap.provenAt().filter(now::isBefore).orElse(now.plus(PORT_RECHECK_INTERVAL)));
-    }
-  }
-
-  /** Returns whether no node can take a new task. If so, the plan checks again later. */
-  private boolean awaitsNode(Task task) {
-    boolean waits = task.node() == null && placement.whyUnschedulable(task).isPresent();
-    if (waits) {
-      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-    }
-    return waits;
-  }
-
-  private void shutDown(List<PlacedTask> tasks) {
-    tasks.forEach(placed ->
-        changes.add(new Mutation.SetDesiredState(placed.task().id(), TaskState.SHUTDOWN)));
-  }
-
-  /**
-   * Updates as many slots as the policy currently allows.
-   *
-   * @return the wait reason for the remaining slots, or empty if none remain
-   */
-  private Optional<Reason> updateNextBatch(Rollout rollout) {
-    List<Slot> outdated = rollout.outdated();
-    Overlap overlap = Overlap.of(rollout, observations);
-    List<Slot> inProgress =
-        Stream.concat(
-                rollout.inProgress(now).stream(),
-                rollout.slots().stream().filter(slot -> overlap.holds(slot, now)))
-            .distinct()
-            .filter(slot -> !budget.isAbsent(state, slot))
-            .toList();
-    int parallelism = rollout.policy().parallelism();
-    int free = parallelism == 0 ? MAX_SLOTS_PER_PLAN : Math.max(0, parallelism - inProgress.size());
-    boolean outage = budget.isOutage();
-    boolean hasCompetitor = false;
-    List<Slot> next = new ArrayList<>();
-    for (Slot slot : outdated) {
-      if (next.size() < MAX_SLOTS_PER_PLAN
-          && (next.size() < free || (outage && isUnready(slot)))
-          && whyBlocked(slot, rollout.policy()).isEmpty()
-          && !(hasCompetitor && competesForNode(slot))
-          && tryReplace(slot, rollout.policy())) {
-        next.add(slot);
-        hasCompetitor |= competesForNode(slot);
-      }
-    }
-    if (!next.isEmpty()) {
-      changes.event(
-          EventReason.UPDATE_PROGRESSING,
-          Slot.describe(sorted(next.stream()))
-              + ": updating to service revision "
-              + service.number());
-    }
-    int remaining = outdated.size() - next.size();
-    if (remaining == 0) {
-      return Optional.empty();
-    }
-    rollout.nextDelayEnd(now).ifPresent(this::requeueNoLaterThan);
-    if (next.isEmpty() && budget.whyBlocked().isPresent()) {
-      return budget.whyBlocked();
-    }
-    if (next.isEmpty() && free > 0) {
-      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-      return whyBlocked(outdated.getFirst(), rollout.policy())
-          .map(
-              ReasonCode.REPLACEMENTS_UNSCHEDULABLE.of(remaining, rollout.slots().size())
-                  ::causedBy);
-    }
-    if (next.isEmpty()
-        && !rollout.hasFinishedPull()
-        && rollout.unassignedTasks().findAny().isPresent()) {
-      // A node that becomes suitable for the remaining slots must start to pull the image. This
-      // includes a pull that was requested from nodes that are no longer suitable.
-      requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
-    }
-    List<Slot> waitedFor =
-        Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
-            .toList();
-    Duration delay = rollout.delay();
-    return Optional.of(
-        ReasonCode.BATCH_STARTING.of(
-            remaining,
-            rollout.slots().size(),
-            Slot.describe(waitedFor),
-            delay.isZero() ? "" : delay));
-  }
-
-  /**
-   * Returns the reason why a slot cannot be updated yet, or empty if it can. A {@code stop-first}
-   * update does not stop a running task whose replacement could not be scheduled. No update
-   * abandons the restart of a working revision for a spec that no node can satisfy.
-   */
-  private Optional<Reason> whyBlocked(Slot slot, UpdatePolicy policy) {
-    if (!slot.hasRunningTask()) {
-      if (isResuming(slot) && placement.hasVolumeNode(newestTask(slot))) {
-        return placement.whyUnschedulable(newestTask(slot));
-      }
-      return placement.whyUnsatisfiable(newestTask(slot)).filter(_ -> slot.hasRunNewestRevision());
-    }
-    if (placement.awaitsScheduler(newestTask(slot))) {
-      return Optional.of(ReasonCode.SCHEDULING_PENDING.of());
-    }
-    return policy.order() == Order.STOP_FIRST
-        ? placement.whyUnschedulable(newestTask(slot))
-        : placement.whyNewRulesFail(newestTask(slot));
-  }
-
-  private boolean competesForNode(Slot slot) {
-    return placement.competesForNode(newestTask(slot));
-  }
-
-  /** Returns whether the slot is stopped only because of an operation on its volume. */
-  private static boolean isResuming(Slot slot) {
-    Task newest = newestTask(slot);
-    return newest.displacement() && newest.shouldRun() && TaskState.RUNNING.isAfter(newest.state());
-  }
-
-  private static List<Slot> sorted(Stream<Slot> slots) {
-    return slots.sorted(Comparator.comparing(Slot::key)).toList();
-  }
-
-  private static boolean isUnready(Slot slot) {
-    return newestTask(slot).status().awaitsReadiness();
-  }
-
-  /** Replaces a slot's task, and returns false if the disruption budget does not allow it. */
-  private boolean tryReplace(Slot slot, UpdatePolicy policy) {
-    StopCause cause = new StopCause.Rollout(service, policy.order());
-    List<PlacedTask> kept =
-        slot.desiredTasks().reversed().stream()
-            .filter(placed -> !placed.needsReplacement())
-            .filter(placed ->
-                StopRules.decide(state, cause, placed.task())
-                    instanceof StopDecision.AfterReplacement)
-            .sorted(Comparator.comparing(placed -> placed.task().status().awaitsReadiness()))
-            .limit(1)
-            .toList();
-    List<PlacedTask> stopped =
-        slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList();
-    if (budget.holds(slot) || !budget.tryStop(cause, stopped)) {
-      return false;
-    }
-    shutDown(stopped);
-    boolean mustWait =
-        slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !kept.contains(placed))
-            || view.fenced();
-    TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
-    Task next = Slot.replacement(view.taskIds(), newestTask(slot), service.revision(), desired);
-    changes.add(new Mutation.Put(next.withPartOfRollout(true).withDisplacement(isResuming(slot))));
-    return true;
   }
 
   private UpdateStatus completeIfMonitored(Rollout rollout, UpdateStatus status) {

@@ -29,6 +29,7 @@ import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.PortWait;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
 import dev.skep.controllers.slots.SlotId;
@@ -81,8 +82,10 @@ public final class EvictionController implements Controller<Id, EvictionControll
    * @param notBefore the earliest time at which the eviction can begin
    * @param isNewest whether this is the newest desired task in its slot, which means that it has no
    *     replacement yet
+   * @param port the wait for the routed ports of the replacement
    */
-  public record MisplacedTask(Eviction eviction, Instant notBefore, boolean isNewest) {}
+  public record MisplacedTask(
+      Eviction eviction, Instant notBefore, boolean isNewest, Optional<PortWait> port) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -303,6 +306,8 @@ public final class EvictionController implements Controller<Id, EvictionControll
       // The task's predecessor is about to be stopped. Evicting the task now would stop both.
       return Optional.empty();
     }
+    Optional<PortWait> port =
+        PortWait.keeping(state, observations, placed, slot.desiredTasks().getLast());
     return SlotView.forEviction(state, observations, SlotId.of(placed.task()))
         .filter(view -> !view.isOfEarlierRun(placed.task()))
         .map(view ->
@@ -311,7 +316,7 @@ public final class EvictionController implements Controller<Id, EvictionControll
                 placed,
                 reason,
                 StopRules.decide(state, placed.stopCause(), placed.task(), view.spec())))
-        .map(eviction -> new MisplacedTask(eviction, eviction.notBefore(state), isNewest));
+        .map(eviction -> new MisplacedTask(eviction, eviction.notBefore(state), isNewest, port));
   }
 
   /**
@@ -375,8 +380,10 @@ public final class EvictionController implements Controller<Id, EvictionControll
       Optional<Instant> deadline = eviction.shutdownDeadline();
       deadline.filter(now::isBefore).ifPresent(requeueTimes::add);
       if (!misplaced.isNewest()) {
-        if ((eviction.canFinish() || deadline.filter(time -> !now.isBefore(time)).isPresent())
-            && waits.tryStop(eviction)) {
+        boolean isDue = deadline.filter(time -> !now.isBefore(time)).isPresent();
+        if (!isDue && misplaced.port().filter(it -> now.isBefore(it.deadline())).isPresent()) {
+          requeueTimes.add(now.plus(PortWait.RECHECK_INTERVAL));
+        } else if ((eviction.canFinish() || isDue) && waits.tryStop(eviction)) {
           mutations.addAll(eviction.finish());
           preconditions.addAll(eviction.preconditions());
         }

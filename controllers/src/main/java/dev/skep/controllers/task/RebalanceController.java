@@ -43,12 +43,8 @@ public final class RebalanceController implements Controller<Id, RebalanceContro
     this.timeouts = timeouts;
   }
 
-  /**
-   * A service that is being rebalanced, or might be due for an automatic rebalance.
-   *
-   * @param observingSince the time when the leader began observing nodes
-   */
-  public record View(ClusterState state, Service service, Instant observingSince) {}
+  /** A service that is being rebalanced, or might be due for an automatic rebalance. */
+  public record View(ClusterState state, Service service, Observations observations) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -101,7 +97,7 @@ public final class RebalanceController implements Controller<Id, RebalanceContro
     return state
         .service(key)
         .filter(service -> isRelevant(service, state))
-        .map(service -> new View(state, service, observations.since()));
+        .map(service -> new View(state, service, observations));
   }
 
   @Override

@@ -13,11 +13,13 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.PortWait;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
@@ -47,7 +49,7 @@ final class RebalanceSteps {
   private final ClusterState state;
   private final Service service;
   private final ServiceSpec spec;
-  private final Instant observingSince;
+  private final Observations observations;
   private final StartDeadlineController.Timeouts timeouts;
   private final Instant now;
   private final ConstraintViolations violations;
@@ -65,7 +67,7 @@ final class RebalanceSteps {
     this.state = view.state();
     this.service = view.service();
     this.spec = state.spec(service.id()).orElseThrow();
-    this.observingSince = view.observingSince();
+    this.observations = view.observations();
     this.status = status;
     this.timeouts = timeouts;
     this.now = now;
@@ -82,7 +84,7 @@ final class RebalanceSteps {
     }
     Optional<String> failure =
         unfinished.stream()
-            .flatMap(slot -> whyFailed(slot.desiredTasks().getLast()).stream())
+            .flatMap(slot -> whyFailed(slot).stream())
             .findFirst()
             .or(this::findCrashedReplacement)
             .or(() -> RebalancePlan.whyExcluded(state, service));
@@ -120,6 +122,12 @@ final class RebalanceSteps {
     if (!slot.isRunning() || (violations.contains(next) && !violations.contains(old))) {
       return false;
     }
+    if (portWait(slot)
+        .filter(it -> it.closed().isPresent() || now.isBefore(it.deadline()))
+        .isPresent()) {
+      requeueTimes.add(now.plus(PortWait.RECHECK_INTERVAL));
+      return false;
+    }
     // A move never uses the budget, because it can wait until its new task is known to serve.
     if (DisruptionBudget.of(state, service.id())
         .filter(it -> it.isDisruptedBy(List.of(old.task())))
@@ -133,6 +141,11 @@ final class RebalanceSteps {
     return true;
   }
 
+  private Optional<PortWait> portWait(Slot slot) {
+    List<PlacedTask> tasks = slot.desiredTasks();
+    return PortWait.keeping(state, observations, tasks.getFirst(), tasks.getLast());
+  }
+
   private void abandon(Slot slot) {
     stop(slot.desiredTasks().getLast(), EvictionCause.MOVE_ABANDONED);
   }
@@ -142,7 +155,8 @@ final class RebalanceSteps {
   }
 
   /** Returns why the new task of a move will not start, or empty if it still can. */
-  private Optional<String> whyFailed(PlacedTask next) {
+  private Optional<String> whyFailed(Slot slot) {
+    PlacedTask next = slot.desiredTasks().getLast();
     Task task = next.task();
     String prefix = "cannot move " + describe(task) + ": ";
     if (task.state().isTerminal()) {
@@ -154,12 +168,16 @@ final class RebalanceSteps {
     if (next.needsReplacement() || violations.contains(next)) {
       return Optional.of(prefix + "the node is down, drained or no longer suitable");
     }
+    Optional<PortWait> port = portWait(slot);
+    if (port.isPresent()) {
+      return port.get().failure(now).map(it -> prefix + it.message());
+    }
     Duration timeout =
         task.node() == null
             ? ASSIGNMENT_TIMEOUT
             : timeouts.forState(task.state(), spec).orElse(timeouts.starting());
     Instant since =
-        Collections.max(List.of(task.meta().createdAt(), task.status().at(), observingSince));
+        Collections.max(List.of(task.meta().createdAt(), task.status().at(), observations.since()));
     if (now.isBefore(since.plus(timeout))) {
       requeueTimes.add(since.plus(timeout));
       return Optional.empty();

@@ -323,6 +323,25 @@ class ServiceProgressTest {
     assertThat(progress().state()).isEqualTo(ProgressView.DONE);
   }
 
+  @Test
+  void failedChangeIsInProgressUntilThePreviousVersionRuns() {
+    web(1, "1 failed@b -> shutdown", "1 starting@a");
+    UpdateStatus rollback =
+        UpdateStatus.updating(cluster.service("web").revision(), cluster.now(), 1)
+            .withState(UpdateStatus.State.ROLLBACK_STARTED);
+    cluster.apply(new Mutation.ReportUpdate(cluster.service("web").id(), rollback));
+    Reason reason = ReasonCode.UPDATE_ROLLED_BACK.of();
+    assertThat(progress(ChangeOutcome.State.FAILED, reason).state())
+        .isEqualTo(ProgressView.STARTING);
+
+    Task restored = cluster.newestTask("web", 1);
+    cluster.apply(
+        new Mutation.ReportTask(
+            restored.id(), restored.node(), restored.status().withState(TaskState.RUNNING)));
+    assertThat(progress(ChangeOutcome.State.FAILED, reason).state())
+        .isEqualTo(ProgressView.ROLLED_BACK);
+  }
+
   /** The outcome of the change determines the state, not the current tasks of the service. */
   @Test
   void failedOrSupersededChangeIsNotDoneEvenIfTasksRun() {

@@ -146,6 +146,8 @@ class ScriptedReleaseSimulationTest implements ScriptedSimulation<Script> {
 
     script.deploy(web(full, NEW_IMAGE));
     assertThat(script.running()).hasSize(nodes);
+    assertThat(script.state().events())
+        .anyMatch(it -> it.message().contains("first, because no node has room for both tasks"));
 
     script.commit(NodeOperations.availability(node, Node.Availability.DRAIN));
     script.await("the task stops", () -> script.running().size() == nodes - 1);

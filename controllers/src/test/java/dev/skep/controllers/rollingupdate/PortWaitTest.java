@@ -1,6 +1,5 @@
 package dev.skep.controllers.rollingupdate;
 
-import static dev.skep.controllers.rollingupdate.UpdateFixtures.MONITOR_PERIOD;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.NEW_IMAGE;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.UPDATE;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.WEB;
@@ -14,23 +13,29 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.network.AllocationController;
+import dev.skep.controllers.slots.SlotId;
+import dev.skep.controllers.task.EvictionController;
+import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how long the old task on node a overlaps its replacement on node b. */
-class OverlapTest {
+/** Tests how long the old task on node a waits for the routed port of its replacement on node b. */
+class PortWaitTest {
   private final ClusterFixture fixture =
       runningService(
           1,
@@ -43,8 +48,17 @@ class OverlapTest {
                           .withOnFailure(FailureAction.ROLLBACK)));
 
   private void release() {
+    release(UnaryOperator.identity());
+  }
+
+  private void release(UnaryOperator<UpdatePolicy> policy) {
     fixture.finalizeUpgrade();
-    fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    fixture.updateService("web", NEW_IMAGE, it -> it.withUpdate(policy.apply(it.update())));
+    fixture.reconcile(UPDATE, WEB);
+    startWithClosedPort();
+  }
+
+  private void startWithClosedPort() {
     fixture.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
     fixture.placeTask(fixture.newestTask("web", 1), "b", TaskState.RUNNING);
     reportClosed("b", fixture.newestTask("web", 1));
@@ -75,6 +89,7 @@ class OverlapTest {
     assertThat(fixture.state().waitMessage(WEB)).contains("does not listen on port 80 yet");
 
     reportClosed("b");
+    reportChecked(fixture.newestTask("web", 1).id());
     assertThat(oldTaskStaysAfter(Duration.ZERO)).isFalse();
   }
 
@@ -83,8 +98,9 @@ class OverlapTest {
     release();
     reportClosed("b");
 
+    assertThat(oldTaskStaysAfter(Duration.ofSeconds(20))).as("a new leader").isTrue();
     reportChecked();
-    assertThat(oldTaskStaysAfter(Duration.ofSeconds(20))).isTrue();
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(2))).isTrue();
 
     reportChecked(fixture.newestTask("web", 1).id());
     assertThat(oldTaskStaysAfter(Duration.ZERO)).isFalse();
@@ -107,10 +123,81 @@ class OverlapTest {
   }
 
   @Test
-  void portThatTheOldTaskLacksTooDelaysNothing() {
+  void oldTaskStaysWhileTheFailedUpdateIsPaused() {
+    release(it -> it.withOnFailure(FailureAction.PAUSE));
+
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(3))).isTrue();
+
+    assertThat(status(fixture).isPaused()).isTrue();
+    assertThat(oldTaskStaysAfter(Duration.ofHours(1))).isTrue();
+  }
+
+  @Test
+  void updateThatContinuesAfterFailuresWaitsUntilTheDeadline() {
+    release(it -> it.withOnFailure(FailureAction.CONTINUE));
+
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(2))).isTrue();
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(1))).isFalse();
+    assertThat(status(fixture).awaitsRollback()).isFalse();
+  }
+
+  @Test
+  void stopFirstReleaseThatNeverOpensItsPortFails() {
+    release(it -> it.withOrder(Order.STOP_FIRST));
+
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(2))).isFalse();
+    assertThat(status(fixture).state()).isEqualTo(UpdateStatus.State.UPDATING);
+
+    fixture.advanceTime(Duration.ofMinutes(1));
+    fixture.reconcile(UPDATE, WEB);
+    assertThat(status(fixture).awaitsRollback()).isTrue();
+  }
+
+  @Test
+  void restartOfTheNewTaskDoesNotExtendItsTime() {
     release();
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(2))).isTrue();
+    Task first = fixture.newestTask("web", 1);
+    fixture.apply(
+        new Mutation.ReportTask(
+            first.id(), first.node(), first.status().withState(TaskState.FAILED)));
+    fixture.reconcile(new RestartController(), SlotId.of(first));
+    fixture.apply(
+        new Mutation.SetDesiredState(fixture.newestTask("web", 1).id(), TaskState.RUNNING));
+    startWithClosedPort();
+
+    assertThat(oldTaskStaysAfter(Duration.ofSeconds(30))).isTrue();
+    assertThat(status(fixture).awaitsRollback()).isFalse();
+    assertThat(oldTaskStaysAfter(Duration.ofSeconds(30))).isTrue();
+    assertThat(status(fixture).awaitsRollback()).isTrue();
+  }
+
+  private boolean drainedTaskStaysAfter(Duration time) {
+    fixture.advanceTime(time);
+    fixture.reconcile(new EvictionController(), WEB);
+    return fixture.oldestTask("web", 1).shouldRun();
+  }
+
+  private void drain() {
+    fixture.finalizeUpgrade();
+    fixture.put(fixture.node("a").withAvailability(Node.Availability.DRAIN));
+    fixture.reconcile(new EvictionController(), WEB);
+    startWithClosedPort();
+  }
+
+  @Test
+  void drainWaitsForThePortUntilTheDeadline() {
+    drain();
+
+    assertThat(drainedTaskStaysAfter(Duration.ofMinutes(2))).isTrue();
+    assertThat(drainedTaskStaysAfter(Duration.ofMinutes(1))).isFalse();
+  }
+
+  @Test
+  void drainDoesNotWaitForAPortThatTheOldTaskLacksToo() {
+    drain();
     reportClosed("a", fixture.oldestTask("web", 1));
 
-    assertThat(oldTaskStaysAfter(MONITOR_PERIOD)).isFalse();
+    assertThat(drainedTaskStaysAfter(Duration.ZERO)).isFalse();
   }
 }
