@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -39,6 +41,9 @@ public final class StandbyBenchmark {
 
   /** The probe's output for about one second, which shows that the database has settled. */
   private static final int SETTLED_LINES = 20;
+
+  /** An interval between two inserts is a gap if it exceeds their median by this factor. */
+  private static final int GAP_FACTOR = 3;
 
   /** The database runs on the second or third host, and its clients on the first. */
   private static final String STACK =
@@ -254,18 +259,25 @@ public final class StandbyBenchmark {
         "standby: interruption%s by a drain / by a restart".formatted(subject), ratio);
   }
 
-  /** Runs a command, and returns the longest gap between two of the probe's inserts in seconds. */
+  /**
+   * Runs a command, and returns the total of the gaps between the probe's inserts in seconds. A
+   * command can interrupt the probe once for each service.
+   */
   private double interruption(String... command) {
     int first = awaitInserts().size();
     skep(manager, command).orThrow();
     List<Double> times = awaitInserts();
-    double gap =
+    List<Double> intervals =
         IntStream.range(first, times.size())
-            .mapToDouble(line -> times.get(line) - times.get(line - 1))
-            .max()
-            .orElseThrow();
-    System.out.printf("skep %s: interrupted for %.2f s%n", String.join(" ", command), gap);
-    return gap;
+            .mapToObj(line -> times.get(line) - times.get(line - 1))
+            .toList();
+    double threshold = GAP_FACTOR * median(intervals);
+    double[] gaps = intervals.stream().mapToDouble(it -> it).filter(it -> it > threshold).toArray();
+    double total = DoubleStream.of(gaps).sum();
+    System.out.printf(
+        "skep %s: interrupted for %.2f s in %d gaps, of which the longest took %.2f s%n",
+        String.join(" ", command), total, gaps.length, Collections.max(intervals));
+    return total;
   }
 
   private List<Double> awaitInserts() {
