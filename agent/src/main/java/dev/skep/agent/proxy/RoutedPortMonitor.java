@@ -134,7 +134,7 @@ public final class RoutedPortMonitor {
     Map<Id, Task.Status> statuses = tasks.get();
     for (Target target : targets(services, statuses)) {
       Check last = checks.getOrDefault(target, new Check(now, now, null, true));
-      current.put(target, now.isBefore(last.next()) ? last : check(target, last.first(), now));
+      current.put(target, now.isBefore(last.next()) ? last : check(target, last, now));
     }
     checks = current;
     Map<ClosedPort, List<Id>> problems =
@@ -200,12 +200,15 @@ public final class RoutedPortMonitor {
     return container == null ? 0 : container.pid();
   }
 
-  private Check check(Target target, Instant first, Instant now) {
+  private Check check(Target target, Check last, Instant now) {
+    Instant first = last.first();
+    boolean starting = now.isBefore(first.plus(GRACE_PERIOD));
     Instant next = now.isBefore(first.plus(STARTUP_PERIOD)) ? now : now.plus(SLOW_INTERVAL);
     Optional<List<InetSocketAddress>> sockets =
         TaskListeners.read(proc.resolve(target.pid() + "/net"), target.address());
     if (sockets.isEmpty()) {
-      return new Check(first, next, null, false);
+      // The process may have just ended, which must not count as an open port.
+      return new Check(first, next, last.problem(), starting);
     }
     List<InetAddress> bound =
         sockets.get().stream()
@@ -222,7 +225,6 @@ public final class RoutedPortMonitor {
             target.port(),
             sockets.get().stream().map(InetSocketAddress::getPort).toList(),
             !bound.isEmpty() && bound.stream().allMatch(InetAddress::isLoopbackAddress));
-    boolean starting = now.isBefore(first.plus(GRACE_PERIOD));
     return new Check(first, next, starting ? null : problem, starting);
   }
 }

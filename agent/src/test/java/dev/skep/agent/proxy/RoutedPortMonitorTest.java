@@ -123,6 +123,16 @@ class RoutedPortMonitorTest {
   }
 
   @Test
+  void portStaysClosedWhenItsProcessEnds() throws IOException {
+    listen("tcp");
+    assertThat(after(4)).hasSize(1);
+
+    Files.move(net, net.resolveSibling("gone"));
+
+    assertThat(after(1)).hasSize(1);
+  }
+
+  @Test
   void wrongPortIsReportedOnceAfterTheGracePeriod() throws IOException {
     listen("tcp", "00000000:2328", "0B00007F:A001");
 

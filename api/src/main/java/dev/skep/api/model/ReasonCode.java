@@ -1105,13 +1105,13 @@ public enum ReasonCode {
       "task, error",
       "failure or early termination of task {task}[: {error}]"),
   PORT_AWAITED(
-      "A new task has not opened a routed port. An old task that still runs keeps serving. The update fails at the deadline.",
+      "A new task has not opened a routed port. An old task that still runs keeps serving. At the deadline, an update fails, and a rollback or a drain continues.",
       "port, until, listening",
-      "the new task does not listen on port {port} yet[, only on {listening}]; the update waits for that until {until}"),
+      "the new task does not listen on port {port} yet[, only on {listening}]; waiting until {until}"),
   PORT_NOT_OPENED(
       "A new task has not opened a routed port within three minutes. Check the route's port. If the start takes longer, define a health check that passes only when the port is open, with a `start_period`.",
       "task, port, listening",
-      "task {task} not listening on the routed port {port}[, only on {listening}]"),
+      "task {task} not listening on the routed port {port} after 3 minutes[, only on {listening}]; a slower start needs a health check with a start_period"),
   READINESS_TIMED_OUT(
       "A new task has been unready for the start period of its readiness check. `task` is its ID.",
       "task, status",

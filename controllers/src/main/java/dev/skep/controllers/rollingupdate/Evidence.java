@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * The evidence that an update still needs about its running new tasks. A slot that awaits it is in
@@ -39,8 +38,17 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
             && !rollout.replacesFailingTasks();
     Duration monitor = Collections.min(List.of(rollout.policy().monitor(), MAX_MONITOR));
     Map<SlotKey, PortWait> ports = new TreeMap<>();
-    for (Slot slot : rollout.status().isRollback() ? List.<Slot>of() : rollout.slots()) {
-      portWait(state, observations, rollout, slot).ifPresent(it -> ports.put(slot.key(), it));
+    for (Slot slot : rollout.slots()) {
+      List<PlacedTask> tasks = slot.desiredTasks();
+      Optional<PlacedTask> updated = firstNewTask(rollout, slot);
+      if (updated.isPresent()) {
+        PortWait.of(state, observations, updated.get()).ifPresent(it -> ports.put(slot.key(), it));
+      } else if (tasks.size() > 1 && !slot.isMoving()) {
+        // The wait of a rollback or an eviction only ends, and fails nothing.
+        PortWait.keeping(state, observations, tasks.getFirst(), tasks.getLast())
+            .filter(it -> now.isBefore(it.deadline()))
+            .ifPresent(it -> ports.put(slot.key(), it));
+      }
     }
     int failures = (int) ports.values().stream().flatMap(it -> it.failure(now).stream()).count();
     boolean fails =
@@ -54,23 +62,13 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
         ports);
   }
 
-  /** A restart does not extend the time of a slot that still depends on its old task. */
-  private static Optional<PortWait> portWait(
-      ClusterState state, Observations observations, Rollout rollout, Slot slot) {
+  /** Returns the task that has to show that the new spec works in a slot. */
+  private static Optional<PlacedTask> firstNewTask(Rollout rollout, Slot slot) {
     return slot.newestDesired()
-        .filter(it -> rollout.hasCreated(it.task()))
+        .filter(it -> rollout.hasCreated(it.task()) && !rollout.status().isRollback())
         .filter(it ->
-            it.task().partOfRollout() || !rollout.hasCreated(slot.desiredTasks().getFirst().task()))
-        .flatMap(it -> PortWait.of(state, observations, it))
-        .map(wait ->
-            slot.tasks().stream()
-                .map(PlacedTask::task)
-                .filter(task -> wait.closed().isPresent() && rollout.hasCreated(task))
-                .flatMap(task -> Stream.ofNullable(task.status().runningSince()))
-                .findFirst()
-                .map(
-                    first -> new PortWait(wait.task(), wait.closed(), first.plus(PortWait.TIMEOUT)))
-                .orElse(wait));
+            it.task().partOfRollout()
+                || !rollout.service().attempts().includes(slot.desiredTasks().getFirst().task()));
   }
 
   /** Returns whether the evidence about a slot is incomplete. */

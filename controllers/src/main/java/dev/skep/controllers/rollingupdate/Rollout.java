@@ -14,6 +14,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.disruption.EffectivePolicy;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.PortWait;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.ServiceSlots;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -335,8 +337,19 @@ record Rollout(
    */
   private boolean failedEarly(Slot slot, Task task) {
     return RestartRule.terminatedOnItsOwn(task)
-        && runDuration(task).compareTo(policy.monitor()) <= 0
+        && (runDuration(task).compareTo(policy.monitor()) <= 0 || mayNotHaveOpenedPorts(task))
         && !(task.state() == TaskState.COMPLETE && runsToCompletion(slot));
+  }
+
+  /** Only an update that has continued with another slot shows that a task's ports were open. */
+  private boolean mayNotHaveOpenedPorts(Task task) {
+    Instant since = Objects.requireNonNull(task.status().runningSince());
+    return service.spec().isProxied()
+        && runDuration(task).compareTo(PortWait.TIMEOUT) <= 0
+        && slots.stream()
+            .flatMap(slot -> slot.tasks().stream())
+            .map(PlacedTask::task)
+            .noneMatch(it -> it.partOfRollout() && it.meta().createdAt().isAfter(since));
   }
 
   /**

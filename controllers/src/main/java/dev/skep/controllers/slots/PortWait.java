@@ -1,11 +1,9 @@
 package dev.skep.controllers.slots;
 
-import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
@@ -16,7 +14,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The wait for a running task to open its routed ports. Its predecessor stays during that time.
@@ -32,11 +29,10 @@ public record PortWait(Task task, Optional<ClosedPort> closed, Instant deadline)
   /** Interval at which a wait is checked again, because the checks are not stored. */
   public static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
-  /** Returns a task's wait. A late report counts as an open port only after a health check. */
+  /** Returns a task's wait. A late report does not count as an open port. */
   public static Optional<PortWait> of(
       ClusterState state, Observations observations, PlacedTask placed) {
     Task task = placed.task();
-    ServiceSpec spec = state.spec(task.service()).orElseThrow();
     if (task.state() != TaskState.RUNNING || state.featureLevel() < FeatureLevel.RELEASE_DEFAULTS) {
       return Optional.empty();
     }
@@ -51,10 +47,8 @@ public record PortWait(Task task, Optional<ClosedPort> closed, Instant deadline)
             .flatMap(network -> network.closedPorts().stream())
             .filter(port -> port.tasks().contains(task.id()))
             .findFirst();
-    @Nullable HealthCheck check = spec.task().container().healthCheck();
     boolean unchecked =
-        spec.isProxied()
-            && (check == null || check.test().contains("NONE"))
+        state.spec(task.service()).orElseThrow().isProxied()
             && observed
                 .map(it -> it.checksPorts() && !it.checkedTasks().contains(task.id()))
                 .orElseGet(stored::isPresent);

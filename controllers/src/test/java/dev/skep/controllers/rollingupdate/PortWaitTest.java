@@ -24,9 +24,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.network.AllocationController;
-import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.task.EvictionController;
-import dev.skep.controllers.task.RestartController;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -154,28 +152,21 @@ class PortWaitTest {
   }
 
   @Test
-  void restartOfTheNewTaskDoesNotExtendItsTime() {
+  void exitDuringTheWaitFailsTheUpdate() {
     release();
-    assertThat(oldTaskStaysAfter(Duration.ofMinutes(2))).isTrue();
-    Task first = fixture.newestTask("web", 1);
+    assertThat(oldTaskStaysAfter(Duration.ofSeconds(50))).isTrue();
+    Task next = fixture.newestTask("web", 1);
     fixture.apply(
-        new Mutation.ReportTask(
-            first.id(), first.node(), first.status().withState(TaskState.FAILED)));
-    fixture.reconcile(new RestartController(), SlotId.of(first));
-    fixture.apply(
-        new Mutation.SetDesiredState(fixture.newestTask("web", 1).id(), TaskState.RUNNING));
-    startWithClosedPort();
+        new Mutation.ReportTask(next.id(), next.node(), next.status().withState(TaskState.FAILED)));
 
-    assertThat(oldTaskStaysAfter(Duration.ofSeconds(30))).isTrue();
-    assertThat(status(fixture).awaitsRollback()).isFalse();
-    assertThat(oldTaskStaysAfter(Duration.ofSeconds(30))).isTrue();
+    assertThat(oldTaskStaysAfter(Duration.ZERO)).isTrue();
     assertThat(status(fixture).awaitsRollback()).isTrue();
   }
 
   private boolean drainedTaskStaysAfter(Duration time) {
     fixture.advanceTime(time);
     fixture.reconcile(new EvictionController(), WEB);
-    return fixture.oldestTask("web", 1).shouldRun();
+    return oldTaskStaysAfter(Duration.ZERO);
   }
 
   private void drain() {

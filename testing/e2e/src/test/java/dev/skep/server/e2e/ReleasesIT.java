@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -77,12 +78,19 @@ class ReleasesIT {
   private static Release release(String stack, String settings, UnaryOperator<String> change) {
     String working = STACK.formatted(SERVE, stack, settings);
     routes.apply(stack, working, "--wait").orThrow();
+    return underLoad(
+        stack,
+        routes.nodes().getFirst(),
+        () -> routes.apply(stack, change.apply(working), "--wait"));
+  }
+
+  private static Release underLoad(String stack, Host entry, Supplier<ExecResult> command) {
     routes.awaitOnAllNodes(url(stack), _ -> true);
     List<Future<RouteReply>> replies = new CopyOnWriteArrayList<>();
-    try (RouteClient client = routes.newClient(routes.nodes().getFirst(), HttpVersion.HTTP_1_1)) {
+    try (RouteClient client = routes.newClient(entry, HttpVersion.HTTP_1_1)) {
       long timer =
           routes.vertx().setPeriodic(100, _ -> replies.add(client.send(url(stack), Map.of())));
-      ExecResult apply = routes.apply(stack, change.apply(working), "--wait");
+      ExecResult apply = command.get();
       CLUSTER.get().await("one task to remain", () -> containers(stack).size() <= 1);
       routes.vertx().cancelTimer(timer);
       long failed =
@@ -117,6 +125,7 @@ class ReleasesIT {
   @CsvSource({
     "exits, exit 1, true, 0",
     "exits-unchecked, sleep 1; exit 1, false, 0",
+    "exits-closed, sleep 10; exit 1, false, 0",
     "unhealthy, exec sleep 9999, true, 0",
     "errors, VERSION=2 FAIL_EVERY=1 exec /bin/skep-echo, true, 20"
   })
@@ -127,6 +136,28 @@ class ReleasesIT {
     assertThat(release.apply().stderr()).contains("rolled back");
     assertThat(release.failedRequests()).isLessThanOrEqualTo(maxFailed);
     awaitVersion(stack, 1);
+  }
+
+  @Test
+  void drainWaitsUntilTheReplacementHasOpenedItsPort() {
+    routes.apply("drained", STACK.formatted("sleep 8; " + SERVE, "drained", "")).orThrow();
+    awaitVersion("drained", 1);
+    List<Host> nodes = routes.nodes();
+    List<Host> order =
+        RealCluster.containers(nodes.getFirst(), "drained_web").isEmpty()
+            ? nodes.reversed()
+            : nodes;
+    String source = order.getFirst().name();
+    try {
+      Release drain =
+          underLoad(
+              "drained", order.getLast(), () -> routes.skep("node", "drain", "--force", source));
+
+      drain.apply().orThrow();
+      assertThat(drain.failedRequests()).isZero();
+    } finally {
+      routes.skep("node", "update", "--availability=active", source).orThrow();
+    }
   }
 
   @Test
