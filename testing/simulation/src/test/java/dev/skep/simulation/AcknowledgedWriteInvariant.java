@@ -55,7 +55,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
   private final Map<Id, Assignment> assignments = new HashMap<>();
 
   /** The volumes that a user has pruned before their bindings were confirmed. */
-  private final Set<String> pruned = new HashSet<>();
+  private final Set<SimVolume> pruned = new HashSet<>();
 
   /** The tasks that should stop, and whose start their nodes have not reported in time. */
   private final Set<Id> overdue = new HashSet<>();
@@ -128,7 +128,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
 
   private void acknowledge(ClusterState state, Container container, String path) {
     @Nullable SimVolume files = container.filesAt(path);
-    if (files == null) {
+    if (files == null || pruned.contains(files)) {
       return;
     }
     AssignedTask task = container.task();
@@ -164,7 +164,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
     } else if (place.path().equals(OWN)
         && (lost
             || previous.late()
-            || pruned.contains(previous.files().name)
+            || pruned.stream().anyMatch(it -> it.name.equals(previous.files().name))
             || losses.keySet().stream().anyMatch(node -> hadCopy(node, previous)))) {
       observed.add(place.service() + " started over");
     } else {
@@ -198,7 +198,7 @@ final class AcknowledgedWriteInvariant implements Invariant {
             .filter(it -> it.node() == null ? volume.stamp != null : it.expectedStamp().isPresent())
             .isPresent();
     if (!confirmed) {
-      pruned.add(volume.name);
+      pruned.add(volume);
       writers.values().forEach(all -> all.removeIf(writer -> writer.files().equals(volume)));
       writers.values().removeIf(List::isEmpty);
     }
