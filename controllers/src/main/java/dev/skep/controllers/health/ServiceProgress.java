@@ -61,7 +61,10 @@ public final class ServiceProgress {
   private final Optional<Reason> portConflict;
   private final boolean global;
 
-  /** Whether the change is complete only when an update has passed its check of error rates. */
+  /**
+   * Whether the change is complete only when an update has passed its checks of ports and error
+   * rates.
+   */
   private final boolean awaitsUpdate;
 
   /** Why the routes keep the change from completing. Scaling does not depend on them. */
@@ -83,7 +86,8 @@ public final class ServiceProgress {
     this.portConflict = ServiceWaitReason.portConflict(state, service, spec);
     this.global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
     this.requests = scaling ? Optional.empty() : new RequestHealth(state, service).reason();
-    this.awaitsUpdate = !scaling && isWatched(service);
+    this.awaitsUpdate =
+        !scaling && (isWatched(service) || (spec.isProxied() && isUpdating(service)));
     // The runs of a triggered job are not part of a deployment.
     this.slots = spec.isTriggeredJob() ? List.of() : findSlots();
     TaskCounts counts = TaskCounts.of(state, service, spec);
@@ -123,6 +127,11 @@ public final class ServiceProgress {
   private static boolean isWatched(Service service) {
     @Nullable UpdateStatus update = service.update();
     return update != null && update.phase() != null && !service.hasPausedUpdate();
+  }
+
+  private static boolean isUpdating(Service service) {
+    @Nullable UpdateStatus update = service.update();
+    return update != null && update.isInProgress();
   }
 
   private List<SlotProgress> findSlots() {

@@ -13,6 +13,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
@@ -28,6 +29,8 @@ import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.network.AllocationController;
+import dev.skep.controllers.service.ReplicatedServiceController;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -320,6 +323,23 @@ class ServiceProgressTest {
     setUpdate(
         UpdateStatus.rollingBack(revision, cluster.now(), ReasonCode.ROLLBACK_REQUESTED.of()));
     assertThat(progress().rollback()).isEqualTo("manually requested rollback");
+    assertThat(progress().state()).isEqualTo(ProgressView.DONE);
+  }
+
+  @Test
+  void rollbackOfARoutedServiceIsDoneOnlyWhenItHasCompleted() {
+    cluster.service("web", 1, it -> it.withRoutes(List.of(Route.of("web.test", 80))));
+    cluster.reconcile(new ReplicatedServiceController(), cluster.service("web").id());
+    cluster.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
+    cluster.placeTask(cluster.newestTask("web", 1), "a", TaskState.RUNNING);
+    UpdateStatus rollback =
+        UpdateStatus.updating(cluster.service("web").revision(), cluster.now(), 1)
+            .withState(UpdateStatus.State.ROLLBACK_STARTED);
+    cluster.apply(new Mutation.ReportUpdate(cluster.service("web").id(), rollback));
+    assertThat(progress().state()).isEqualTo(ProgressView.MONITORING);
+
+    cluster.apply(
+        new Mutation.ReportUpdate(cluster.service("web").id(), rollback.completed(cluster.now())));
     assertThat(progress().state()).isEqualTo(ProgressView.DONE);
   }
 
