@@ -219,7 +219,10 @@ final class DependencyInvariant implements Invariant {
    * for it.
    */
   private static boolean mayStart(ClusterState state, Service service, ServiceSpec spec) {
+    // An earlier attempt can hide that the current one of an optional dependency has been
+    // abandoned.
     return dependenciesSatisfied(state, service, spec, _ -> true)
+        || dependenciesSatisfied(state, service, spec, task -> !isEarlierAttempt(state, task))
         || BudgetOracle.of(state, service.id())
             .filter(budget -> budget.countUnavailable(service, _ -> false) > 0)
             .filter(budget ->
