@@ -43,7 +43,9 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
       Optional<PlacedTask> updated = firstNewTask(rollout, slot);
       if (updated.isPresent()) {
         PortWait.of(state, observations, updated.get()).ifPresent(it -> ports.put(slot.key(), it));
-      } else if (tasks.size() > 1 && !slot.isMoving()) {
+      } else if (tasks.size() > 1
+          && !slot.isMoving()
+          && rollout.service().attempts().includes(tasks.getLast().task())) {
         // The wait of a rollback or an eviction only ends, and fails nothing.
         PortWait.keeping(state, observations, tasks.getFirst(), tasks.getLast())
             .filter(it -> now.isBefore(it.deadline()))

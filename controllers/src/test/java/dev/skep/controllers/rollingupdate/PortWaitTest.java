@@ -13,6 +13,7 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.ReleaseDefaults;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
@@ -161,6 +162,17 @@ class PortWaitTest {
 
     assertThat(oldTaskStaysAfter(Duration.ZERO)).isTrue();
     assertThat(status(fixture).awaitsRollback()).isTrue();
+  }
+
+  @Test
+  void revertedReleaseStopsWithoutAWait() {
+    ServiceSpec original = fixture.state().spec(WEB).orElseThrow();
+    release();
+
+    fixture.updateService("web", _ -> original);
+
+    assertThat(oldTaskStaysAfter(Duration.ZERO)).isTrue();
+    assertThat(fixture.newestTask("web", 1).shouldRun()).isFalse();
   }
 
   private boolean drainedTaskStaysAfter(Duration time) {
