@@ -155,12 +155,15 @@ class OverlayNetworksIT {
       node.agent.assign(incrementalAssignment(2, second));
       awaitState(second, "running");
 
-      // A late event of the first container can cause another inspection of it.
+      // A late event of the first container can cause another inspection of it, and the event
+      // streams can open late.
       List<String> taken =
-          calls.drainCalls().stream().filter(call -> !call.contains(first.name())).toList();
+          calls.drainCalls().stream()
+              .filter(call -> !call.contains(first.name()) && !call.startsWith("GET /events"))
+              .toList();
       // Older engines need a separate call to connect a container to its second network.
-      assertThat(taken).hasSizeBetween(4, 5);
-      assertThat(taken).filteredOn(call -> !call.endsWith("/connect")).hasSize(4);
+      assertThat(taken).hasSizeBetween(5, 6);
+      assertThat(taken).filteredOn(call -> !call.endsWith("/connect")).hasSize(5);
       node.close();
     }
     node = engine.start();
