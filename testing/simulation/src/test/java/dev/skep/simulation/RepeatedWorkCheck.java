@@ -11,6 +11,7 @@ import dev.skep.simulation.Invariant.Commit;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that no rollback starts a job again with which its stack has converged, and excuses the
@@ -34,7 +35,7 @@ final class RepeatedWorkCheck {
       String key = OperationInvariant.service(spec.name());
       if (!starts
           && earlier(commit.before(), spec, false)
-              .anyMatch(it -> OperationInvariant.of(it).equals(expected.get(key)))) {
+              .anyMatch(it -> isSameWork(OperationInvariant.of(it), expected.get(key)))) {
         expected.put(key, OperationInvariant.of(spec));
       } else if (starts
           && spec.isJob()
@@ -45,6 +46,13 @@ final class RepeatedWorkCheck {
         throw new InvariantViolation("a rollback repeats no job", spec.name() + " runs again");
       }
     }
+  }
+
+  /** Compares two descriptions of specs. The number of completions does not identify a job. */
+  private static boolean isSameWork(String earlier, @Nullable String requested) {
+    String count = "totalCompletions=[1-9]\\d*";
+    return requested != null
+        && earlier.replaceFirst(count, "").equals(requested.replaceFirst(count, ""));
   }
 
   private static boolean isEmpty(ServiceSpec spec) {
