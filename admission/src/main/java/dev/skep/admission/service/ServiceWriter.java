@@ -134,8 +134,8 @@ public final class ServiceWriter {
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
    * Scaling an autoscaled service also keeps the target, and so does a change that would otherwise
-   * roll back automatically to a spec whose update has failed. A {@linkplain #isHeldBack held} spec
-   * does not become the target.
+   * roll back automatically to a spec whose update has failed or has not passed its checks. A
+   * {@linkplain #isHeldBack held} spec does not become the target.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
@@ -143,7 +143,7 @@ public final class ServiceWriter {
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
         || isHeldBack(state, service)
-        || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))
+        || (spec.update().onFailure() == FailureAction.ROLLBACK && hasUnprovenSpec(service))
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
   }
 
@@ -163,11 +163,13 @@ public final class ServiceWriter {
   }
 
   /** A failed rollback does not count, because its previous spec has also failed. */
-  private static boolean hasFailedUpdate(Service service) {
+  private static boolean hasUnprovenSpec(Service service) {
     @Nullable UpdateStatus update = service.update();
     return update != null
         && service.previousRevision() != null
-        && (update.state() == UpdateStatus.State.PAUSED || update.awaitsRollback());
+        && (update.state() == UpdateStatus.State.PAUSED
+            || update.awaitsRollback()
+            || service.hasWatchedUpdate());
   }
 
   /** Returns whether two specs are autoscaled and differ at most in the number of replicas. */

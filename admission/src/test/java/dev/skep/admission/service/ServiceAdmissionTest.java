@@ -264,6 +264,22 @@ class ServiceAdmissionTest {
         .isEqualTo(onFailure == FailureAction.ROLLBACK ? good : failed.revision());
   }
 
+  @Test
+  void automaticRollbackNeverTargetsAnUpdateThatIsStillBeingChecked() {
+    AdmissionFixture fixture = web(2);
+    Id good = fixture.service("web").revision();
+    SpecModifier rollsBack = SpecModifier.onFailure(FailureAction.ROLLBACK, 0);
+    fixture.request(update(SpecModifier.image("web:2")));
+    UpdateStatus watched =
+        UpdateStatus.updating(fixture.service("web").revision(), fixture.state().time(), 2)
+            .withPhase(UpdateStatus.Phase.ROLLING);
+    fixture.and(List.of(new Mutation.ReportUpdate(fixture.service("web").id(), watched)));
+
+    fixture.request(update(SpecModifier.image("web:3"), rollsBack));
+
+    assertThat(fixture.service("web").previousRevision()).isEqualTo(good);
+  }
+
   /**
    * Covers an update that has not started yet, for example because it is waiting for a dependency.
    */

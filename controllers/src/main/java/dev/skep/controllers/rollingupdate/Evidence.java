@@ -9,6 +9,7 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.PortWait;
+import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.Slot;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,10 +44,8 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
       Optional<PlacedTask> updated = firstNewTask(rollout, slot);
       if (updated.isPresent()) {
         PortWait.of(state, observations, updated.get()).ifPresent(it -> ports.put(slot.key(), it));
-      } else if (tasks.size() > 1
-          && !slot.isMoving()
-          && rollout.service().attempts().includes(tasks.getLast().task())) {
-        // The wait of a rollback or an eviction only ends, and fails nothing.
+      } else if (tasks.size() > 1 && !slot.isMoving() && !isReverted(rollout, tasks)) {
+        // The wait of a rollback, an eviction, or an interrupted update fails nothing.
         PortWait.keeping(state, observations, tasks.getFirst(), tasks.getLast())
             .filter(it -> now.isBefore(it.deadline()))
             .ifPresent(it -> ports.put(slot.key(), it));
@@ -71,6 +70,11 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
         .filter(it ->
             it.task().partOfRollout()
                 || !rollout.service().attempts().includes(slot.desiredTasks().getFirst().task()));
+  }
+
+  private static boolean isReverted(Rollout rollout, List<PlacedTask> tasks) {
+    RolloutAttempts attempts = rollout.service().attempts();
+    return attempts.includes(tasks.getFirst().task()) && !attempts.includes(tasks.getLast().task());
   }
 
   /** Returns whether the evidence about a slot is incomplete. */

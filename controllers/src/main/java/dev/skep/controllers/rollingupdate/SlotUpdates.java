@@ -10,12 +10,14 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations;
 import dev.skep.controllers.disruption.EffectivePolicy;
 import dev.skep.controllers.disruption.StopCause;
 import dev.skep.controllers.disruption.StopDecision;
 import dev.skep.controllers.disruption.StopRules;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.PortWait;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -35,6 +37,7 @@ final class SlotUpdates {
   private static final int MAX_SLOTS_PER_PLAN = 500;
 
   private final ClusterState state;
+  private final Observations observations;
   private final PlacementCheck placement;
   private final UpdateBudget budget;
   private final SlotChanges changes;
@@ -48,12 +51,14 @@ final class SlotUpdates {
    */
   SlotUpdates(
       ClusterState state,
+      Observations observations,
       PlacementCheck placement,
       UpdateBudget budget,
       SlotChanges changes,
       Instant now,
       Consumer<Instant> requeue) {
     this.state = state;
+    this.observations = observations;
     this.placement = placement;
     this.budget = budget;
     this.changes = changes;
@@ -111,7 +116,8 @@ final class SlotUpdates {
     List<Slot> inProgress =
         Stream.concat(
                 rollout.inProgress(now).stream(),
-                rollout.slots().stream().filter(evidence::isAwaitedBy))
+                rollout.slots().stream()
+                    .filter(slot -> evidence.isAwaitedBy(slot) && !outdated.contains(slot)))
             .distinct()
             .filter(slot -> !budget.isAbsent(state, slot))
             .toList();
@@ -209,6 +215,11 @@ final class SlotUpdates {
     return newestTask(slot).status().awaitsReadiness();
   }
 
+  private boolean isUnproven(PlacedTask placed) {
+    return placed.task().status().awaitsReadiness()
+        || PortWait.of(state, observations, placed).isPresent();
+  }
+
   /** Replaces a slot's task, and returns false if the disruption budget does not allow it. */
   private boolean tryReplace(Slot slot, Rollout rollout) {
     ServiceSlots view = rollout.service();
@@ -219,7 +230,7 @@ final class SlotUpdates {
             .filter(placed ->
                 StopRules.decide(state, cause, placed.task())
                     instanceof StopDecision.AfterReplacement)
-            .sorted(Comparator.comparing(placed -> placed.task().status().awaitsReadiness()))
+            .sorted(Comparator.comparing(this::isUnproven))
             .limit(1)
             .toList();
     List<PlacedTask> stopped =

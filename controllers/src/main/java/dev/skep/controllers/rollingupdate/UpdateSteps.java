@@ -68,7 +68,8 @@ final class UpdateSteps {
     this.budget = new UpdateBudget(state, service, now);
     this.changes = new SlotChanges(RollingUpdateController.EVENT_SOURCE, view);
     this.replacements =
-        new SlotUpdates(state, placement, budget, changes, now, this::requeueNoLaterThan);
+        new SlotUpdates(
+            state, observations, placement, budget, changes, now, this::requeueNoLaterThan);
   }
 
   /** Moves running tasks to the current revision without restarting them. */

@@ -21,6 +21,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations.NodeObservation;
@@ -173,6 +174,17 @@ class PortWaitTest {
 
     assertThat(oldTaskStaysAfter(Duration.ZERO)).isTrue();
     assertThat(fixture.newestTask("web", 1).shouldRun()).isFalse();
+  }
+
+  @Test
+  void fixReplacesTheTaskWithTheClosedPort() {
+    release();
+    Task closed = fixture.newestTask("web", 1);
+
+    fixture.updateService("web", SpecModifier.image("web:3"));
+
+    assertThat(oldTaskStaysAfter(Duration.ZERO)).isTrue();
+    assertThat(fixture.state().task(closed.id()).orElseThrow().shouldRun()).isFalse();
   }
 
   private boolean drainedTaskStaysAfter(Duration time) {

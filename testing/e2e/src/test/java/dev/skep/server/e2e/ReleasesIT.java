@@ -138,6 +138,33 @@ class ReleasesIT {
     awaitVersion(stack, 1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"fixed, sleep 6; VERSION=2 exec /bin/skep-echo, 0, 2", "refailed, exit 1, 3, 1"})
+  void releaseThatInterruptsTheWaitForAPortFailsNoRequest(
+      String stack, String script, int exitCode, int version) {
+    routes.apply(stack, STACK.formatted(SERVE, stack, ""), "--wait").orThrow();
+    routes.apply(stack, STACK.formatted("PORTS=9000 " + SERVE, stack, "")).orThrow();
+    CLUSTER
+        .get()
+        .await(
+            "the wait for the port",
+            () ->
+                routes
+                    .skep("describe", "service", stack + "_web")
+                    .stdout()
+                    .contains("does not listen"));
+
+    Release release =
+        underLoad(
+            stack,
+            routes.nodes().getFirst(),
+            () -> routes.apply(stack, STACK.formatted(script, stack, ""), "--wait"));
+
+    assertThat(release.apply().exitCode()).isEqualTo(exitCode);
+    assertThat(release.failedRequests()).isZero();
+    awaitVersion(stack, version);
+  }
+
   @Test
   void drainWaitsUntilTheReplacementHasOpenedItsPort() {
     routes.apply("drained", STACK.formatted("sleep 8; " + SERVE, "drained", "")).orThrow();
