@@ -1105,7 +1105,7 @@ public enum ReasonCode {
       "task, error",
       "failure or early termination of task {task}[: {error}]"),
   PORT_AWAITED(
-      "A new task has not opened a routed port. An old task that still runs keeps serving. At the deadline, an update fails, and a rollback or a drain continues.",
+      "A new task has not opened a routed port. An old task that still runs keeps serving. At the deadline, an update or a rollback fails, and a drain continues.",
       "port, until, listening",
       "the new task does not listen on port {port} yet[, only on {listening}]; waiting until {until}"),
   PORT_NOT_OPENED(

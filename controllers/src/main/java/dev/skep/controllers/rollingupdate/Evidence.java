@@ -45,7 +45,7 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
       if (updated.isPresent()) {
         PortWait.of(state, observations, updated.get()).ifPresent(it -> ports.put(slot.key(), it));
       } else if (tasks.size() > 1 && !slot.isMoving() && !isReverted(rollout, tasks)) {
-        // The wait of a rollback, an eviction, or an interrupted update fails nothing.
+        // The wait of an eviction or of an interrupted update fails nothing.
         PortWait.keeping(state, observations, tasks.getFirst(), tasks.getLast())
             .filter(it -> now.isBefore(it.deadline()))
             .ifPresent(it -> ports.put(slot.key(), it));
@@ -66,7 +66,7 @@ record Evidence(Optional<Instant> monitoredAt, Map<SlotKey, PortWait> ports) {
   /** Returns the task that has to show that the new spec works in a slot. */
   private static Optional<PlacedTask> firstNewTask(Rollout rollout, Slot slot) {
     return slot.newestDesired()
-        .filter(it -> rollout.hasCreated(it.task()) && !rollout.status().isRollback())
+        .filter(it -> rollout.hasCreated(it.task()))
         .filter(it ->
             it.task().partOfRollout()
                 || !rollout.service().attempts().includes(slot.desiredTasks().getFirst().task()));

@@ -187,6 +187,19 @@ class PortWaitTest {
     assertThat(fixture.state().task(closed.id()).orElseThrow().shouldRun()).isFalse();
   }
 
+  @Test
+  void rollbackThatNeverOpensItsPortPausesAndKeepsTheServingTask() {
+    release();
+    fixture.apply(
+        new Mutation.ReportUpdate(
+            WEB, status(fixture).withState(UpdateStatus.State.ROLLBACK_STARTED).withPhase(null)));
+
+    assertThat(oldTaskStaysAfter(Duration.ofMinutes(3))).isTrue();
+
+    assertThat(status(fixture).state()).isEqualTo(UpdateStatus.State.ROLLBACK_PAUSED);
+    assertThat(oldTaskStaysAfter(Duration.ofHours(1))).isTrue();
+  }
+
   private boolean drainedTaskStaysAfter(Duration time) {
     fixture.advanceTime(time);
     fixture.reconcile(new EvictionController(), WEB);
