@@ -171,7 +171,7 @@ final class Simulation {
       world.runFor(POLL_INTERVAL);
       List<String> problems = ConvergenceCheck.problems(world);
       if (!problems.isEmpty()
-          || hasTaskInBackOff(world.consensus().state())
+          || hasDelayedTask(world.consensus().state())
           || hasUnassignedTaskInBackOff(world)) {
         convergedSince = world.eventQueue().millis();
       }
@@ -225,13 +225,14 @@ final class Simulation {
     return true;
   }
 
-  /** A job can wait for its next attempt for longer than the quiet period. */
-  private static boolean hasTaskInBackOff(ClusterState state) {
+  /** A task can wait for its next attempt or a returning dependency beyond the quiet period. */
+  private static boolean hasDelayedTask(ClusterState state) {
     return state
         .tasks()
         .filter(task -> task.desired() == TaskState.READY)
         .flatMap(task -> state.waitReason(task.id()).stream())
-        .anyMatch(reason -> reason.is(ReasonCode.Category.BACKOFF));
+        .anyMatch(reason ->
+            reason.is(ReasonCode.Category.BACKOFF) || reason.is(ReasonCode.DEPENDENCY_RETURNING));
   }
 
   /**

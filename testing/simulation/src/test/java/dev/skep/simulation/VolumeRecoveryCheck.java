@@ -53,10 +53,15 @@ final class VolumeRecoveryCheck {
   private void checkOperationsEnd() {
     start = world.eventQueue().millis();
     cluster.backups().forEach(cluster::apply);
+    Predicate<Node> absent = node -> node.status().state() != Node.State.READY;
+    // A node gets no assignments after a recovery, so its shutdown lasts until the host's timeout.
+    Predicate<Node> delayed = node -> node.isShuttingDown() && node.isAwaited();
     awaitNone(
-        "every node reconnects",
-        90,
-        () -> state().nodes().filter(node -> node.status().state() != Node.State.READY));
+        "every node reconnects", 90, () -> state().nodes().filter(absent.and(delayed.negate())));
+    if (state().nodes().anyMatch(delayed)) {
+      awaitNone("every reboot ends", 210, () -> state().nodes().filter(absent));
+      start = world.eventQueue().millis();
+    }
     awaitNone(
         "every failover ends", 90, () -> state().volumes().filter(it -> it.failover().isPresent()));
     // While a binding is outdated, a diverged copy can be the one that a user chooses.
