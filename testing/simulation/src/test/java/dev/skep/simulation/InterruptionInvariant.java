@@ -9,9 +9,11 @@ import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -78,7 +80,8 @@ final class InterruptionInvariant implements Invariant {
               .map(reason -> Instant.parse(reason.argument("until")));
       require(deadline.isPresent(), "an eviction of a job is announced", stopped);
     } else {
-      // A triggered job is also stopped by its timeout, and a service by an update.
+      // A triggered job is also stopped by its timeout, a service by an update, and any task if its
+      // volume belongs to another node.
       boolean onlyDrainStops =
           planned
               .spec(seen.service())
@@ -87,6 +90,8 @@ final class InterruptionInvariant implements Invariant {
       require(
           !onlyDrainStops
               || seen.state() != TaskState.RUNNING
+              || VolumeUse.bindings(planned, seen).stream()
+                  .anyMatch(volume -> !Objects.equals(volume.node(), seen.node()))
               || node.filter(host -> host.isDrained() && !host.isDown()).isEmpty(),
           "a drain lets a running job finish",
           stopped);
