@@ -3,9 +3,11 @@ package dev.skep.simulation;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.SingletonFence;
+import dev.skep.controllers.slots.StartOrder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -245,18 +247,30 @@ final class Simulation {
         .state()
         .tasks()
         .filter(task -> task.desired() == TaskState.READY && task.node() == null)
-        .anyMatch(task -> now.isBefore(task.meta().createdAt().plusMillis(MAX_BACK_OFF)));
+        .anyMatch(task ->
+            now.isBefore(task.meta().createdAt().plusMillis(MAX_BACK_OFF))
+                || mayAwaitDependency(world.consensus().state(), task, now));
+  }
+
+  private static boolean mayAwaitDependency(ClusterState state, Task task, Instant now) {
+    return state.spec(task.service()).filter(it -> !it.dependencies().isEmpty()).isPresent()
+        && now.isBefore(task.meta().createdAt().plus(StartOrder.TIMEOUT).plusMillis(MAX_BACK_OFF));
   }
 
   /**
-   * Returns whether a flapping node, an extended lease, a stalled image pull or an old task
-   * justifies a longer period without commits. {@link WakeUpInvariant} has no such exemptions.
+   * Returns whether a flapping node, an extended lease, a stalled image pull, an old task or a
+   * returning dependency justifies a longer period without commits. {@link WakeUpInvariant} has no
+   * such exemptions.
    */
   private static boolean isDelayExpected(SimWorld world) {
     ClusterState state = world.consensus().state();
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
         || state.nodes().anyMatch(node -> node.status().leasesExtendedAt() != null)
         || state.tasks().anyMatch(task -> ServiceConvergenceCheck.waitsForOldTask(state, task))
+        || state
+            .tasks()
+            .flatMap(task -> state.waitReason(task.id()).stream())
+            .anyMatch(reason -> reason.is(ReasonCode.DEPENDENCY_RETURNING))
         || world.hosts().stream().anyMatch(SimHost::isPulling);
   }
 
